@@ -3,9 +3,9 @@
 const ships = [
   'src/cli/main.ts',
   'src/client/{node,browser}.ts',
-  'src/actors/compute/worker.ts',
-  'src/actors/inspector/drawing-worker.ts',
-  'src/actors/history/engine/main.ts',
+  'src/actors/query/pool/worker.ts',
+  'src/actors/base/inspector/drawing-worker.ts',
+  'src/actors/storage/history/engine/main.ts',
   'src/actors/transports/grpc/pulse-thread.ts',
   'src/actors/transports/notifications/alarm-thread.ts',
   'bench/*.ts',

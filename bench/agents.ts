@@ -7,9 +7,9 @@
 //   --warm    seconds between the start of the last agent and the measurement
 //   --viewers so many people keep the pages and a dashboard open during the measurement
 //   --peers   afterwards sends the same samples to VictoriaMetrics, for a minute at most
-import { describeError } from '../src/core/errors.ts';
-import { MINUTE_MS } from '../src/core/units.ts';
-import { createRealClock } from '../src/streams/real-clock.ts';
+import { describeError } from '../src/core/base/errors.ts';
+import { MINUTE_MS } from '../src/core/base/text/units.ts';
+import { createRealClock } from '../src/streams/time/real-clock.ts';
 import { startCluster } from './agents/cluster.ts';
 import { createHosts } from './agents/hosts.ts';
 import { printLongestPauses, printPauseCounts } from './agents/pauses.ts';

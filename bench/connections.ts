@@ -4,11 +4,11 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { watchConnections } from '../src/actors/agent/connections/watch-connections.ts';
+import { watchConnections } from '../src/actors/agent/watch/connections/watch-connections.ts';
 import { createSampleBuilder } from '../src/actors/agent/sample-builder.ts';
-import { listSockets } from '../src/actors/transports/list-sockets.ts';
-import { limits } from '../src/core/limits.ts';
-import { SOCKETS } from '../src/core/waits/series.ts';
+import { listSockets } from '../src/actors/transports/host/list-sockets.ts';
+import { limits } from '../src/core/base/limits.ts';
+import { SOCKETS } from '../src/core/host/waits/series.ts';
 import { benchFlags } from './flags.ts';
 import { createReport } from './support/figures.ts';
 

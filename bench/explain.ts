@@ -3,7 +3,7 @@
 //   vedette bench explain [--seconds=3] [--hosts=20] [--metrics=200] [--faults=DIR] [--data=DIR] [--json]
 //
 //   --faults   the folder `sock-shop-data` of github.com/azamikram/rcd (docs/benchmarks.md has its credit)
-import type { Json } from '../src/actors/api/table/json.ts';
+import type { Json } from '../src/actors/base/api/table/json.ts';
 import { benchFlags } from './flags.ts';
 import { startBrokers } from './support/brokers.ts';
 import { cpuSeconds } from './support/children.ts';

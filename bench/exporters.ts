@@ -6,9 +6,9 @@
 //
 // The second part is a whole day (support/exporter-day.ts), and the third a month (month/month.ts).
 import { spawnSync } from 'node:child_process';
-import { DERIVED_FROM } from '../src/core/host-figures/derived.ts';
-import { HOUR_MS } from '../src/core/units.ts';
-import { limits } from '../src/core/limits.ts';
+import { DERIVED_FROM } from '../src/core/data/host-figures/derived.ts';
+import { HOUR_MS } from '../src/core/base/text/units.ts';
+import { limits } from '../src/core/base/limits.ts';
 import { benchFlags } from './flags.ts';
 import { measureMonth } from './month/month.ts';
 import { program, startBrokers } from './support/brokers.ts';

@@ -3,13 +3,13 @@
 //
 //   vedette bench fleet-files [--hosts=10000] [--seconds=307] [--peers] [--data=DIR] [--json]
 import { mkdtempSync } from 'node:fs';
-import { schemaOf } from '../src/actors/shard/schemas.ts';
-import type { HostRows, Schema, SeriesDefinition } from '../src/core/frame.ts';
-import type { PartCutter } from '../src/core/history/part-cutter.ts';
-import type { Millis } from '../src/core/ids.ts';
-import { limits } from '../src/core/limits.ts';
-import { pack } from '../src/core/series-codec.ts';
-import { DAY_MS } from '../src/core/units.ts';
+import { schemaOf } from '../src/actors/cluster/shard/schemas.ts';
+import type { HostRows, Schema, SeriesDefinition } from '../src/core/data/model/frame.ts';
+import type { PartCutter } from '../src/core/data/history/part-cutter.ts';
+import type { Millis } from '../src/core/base/ids.ts';
+import { limits } from '../src/core/base/limits.ts';
+import { pack } from '../src/core/data/model/series-codec.ts';
+import { DAY_MS } from '../src/core/base/text/units.ts';
 import { createHosts } from './agents/hosts.ts';
 import { benchFlags } from './flags.ts';
 import type { openStore } from './month/open-store.ts';
@@ -38,7 +38,7 @@ const report = createReport('fleet-files', flags);
 async function load(directory: string): Promise<Version> {
   return {
     ...((await import(`${directory}/dist/bench/month/open-store.js`)) as Pick<Version, 'openStore'>),
-    ...((await import(`${directory}/dist/src/core/history/part-cutter.js`)) as Pick<Version, 'PartCutter'>),
+    ...((await import(`${directory}/dist/src/core/data/history/part-cutter.js`)) as Pick<Version, 'PartCutter'>),
   };
 }
 

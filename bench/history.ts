@@ -5,7 +5,7 @@
 //
 //   first hour      ten synthetic hosts with all metrics of an agent, every second: for the size of files, and for the rows of one series
 //   next 24 hours   all hosts, every minute. Steps of 5 minutes are read from rollups, and those have one row a minute at any rate of samples.
-import { createRoster } from '../src/actors/fleet/roster.ts';
+import { createRoster } from '../src/actors/agent/fleet/roster.ts';
 import { createMonitorClients } from '../src/actors/transports/grpc/grpc-client.ts';
 import { benchFlags } from './flags.ts';
 import { startBrokers } from './support/brokers.ts';

@@ -7,7 +7,7 @@
 //   --seconds   the length of all windows of one kind together
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { CHUNK_ROWS, chunkLength } from '../src/core/compute/slab.ts';
+import { CHUNK_ROWS, chunkLength } from '../src/core/data/compute/slab.ts';
 import { benchFlags } from './flags.ts';
 import { startBrokers } from './support/brokers.ts';
 import { sleep } from './support/children.ts';

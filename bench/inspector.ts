@@ -2,9 +2,9 @@
 //
 //   vedette bench inspector [--seconds=5] [--json]
 import { reportSessionMachine } from '../src/machines/report-session.ts';
-import { createInspector, type Inspector } from '../src/streams/inspector.ts';
-import { runMachine } from '../src/streams/run-machine.ts';
-import { createVirtualClock } from '../src/streams/virtual-clock.ts';
+import { createInspector, type Inspector } from '../src/streams/charts/inspector.ts';
+import { runMachine } from '../src/streams/charts/run-machine.ts';
+import { createVirtualClock } from '../src/streams/time/virtual-clock.ts';
 import { benchFlags } from './flags.ts';
 import { createReport, now } from './support/figures.ts';
 

@@ -4,7 +4,7 @@
 import { createServer } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { createMonitorClients } from '../src/actors/transports/grpc/grpc-client.ts';
-import { limits } from '../src/core/limits.ts';
+import { limits } from '../src/core/base/limits.ts';
 import { forEachConcurrently } from '../src/streams/concurrency.ts';
 import { benchFlags } from './flags.ts';
 import { sleep, start, stop } from './support/children.ts';

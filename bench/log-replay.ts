@@ -3,11 +3,11 @@
 //
 //   node --import tsx bench/log-replay.ts FOLDER…
 import { readdirSync, readFileSync } from 'node:fs';
-import { watchLogFailures } from '../src/actors/agent/log-failures/watch-log-failures.ts';
-import { cached } from '../src/core/cached.ts';
-import { limits } from '../src/core/limits.ts';
-import type { LogSource } from '../src/core/log-counts.ts';
-import { createFailureCounter } from '../src/core/log-failures/failure-counter.ts';
+import { watchLogFailures } from '../src/actors/agent/watch/log-failures/watch-log-failures.ts';
+import { cached } from '../src/core/base/cached.ts';
+import { limits } from '../src/core/base/limits.ts';
+import type { LogSource } from '../src/core/host/log-counts.ts';
+import { createFailureCounter } from '../src/core/host/log-failures/failure-counter.ts';
 
 const STEP_MS = 5_000;
 const TIME = /^.{0,5}?([A-Z][a-z]{2} +\d+|\d\d[-/]\d\d)[ T](\d\d:\d\d:\d\d)/;

@@ -3,8 +3,8 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { compress } from 'snappyjs';
-import { prometheus } from '../src/core/proto.ts';
-import { HOUR_MS } from '../src/core/units.ts';
+import { prometheus } from '../src/core/data/proto/proto.ts';
+import { HOUR_MS } from '../src/core/base/text/units.ts';
 import { createRandom } from '../src/streams/random.ts';
 import { benchFlags } from './flags.ts';
 import { ask, type Server } from './month/ask.ts';

@@ -6,8 +6,8 @@
 //   --times   so many times as many report during the overload; with 1 there is none
 //   --cores   confines the brokers to these cores, and the agents to the others. Needs taskset
 import type { ChildProcess } from 'node:child_process';
-import { describeError } from '../src/core/errors.ts';
-import { createRealClock } from '../src/streams/real-clock.ts';
+import { describeError } from '../src/core/base/errors.ts';
+import { createRealClock } from '../src/streams/time/real-clock.ts';
 import { startCluster } from './agents/cluster.ts';
 import { createHosts } from './agents/hosts.ts';
 import { Latencies, Tally } from './agents/target.ts';

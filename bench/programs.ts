@@ -4,7 +4,7 @@
 //   vedette bench programs [--seconds=600] [--data=DIR] [--json]
 import type { ChildProcess } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
-import { OTHER, PROGRAM_CPU, PROGRAM_NAME } from '../src/core/programs/program.ts';
+import { OTHER, PROGRAM_CPU, PROGRAM_NAME } from '../src/core/data/model/program.ts';
 import { benchFlags } from './flags.ts';
 import { startBrokers } from './support/brokers.ts';
 import { cpuSeconds, sleep, start, stop } from './support/children.ts';

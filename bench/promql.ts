@@ -4,8 +4,8 @@
 //   vedette bench promql [--seconds=1] [--data=DIR] [--json]
 //
 //   --seconds   the `timeout` of each query
-import type { Json } from '../src/actors/api/table/json.ts';
-import { limits } from '../src/core/limits.ts';
+import type { Json } from '../src/actors/base/api/table/json.ts';
+import { limits } from '../src/core/base/limits.ts';
 import { benchFlags } from './flags.ts';
 import { startBrokers } from './support/brokers.ts';
 import { sleep } from './support/children.ts';

@@ -4,16 +4,16 @@
 //   vedette bench redis [--seconds=6] [--json]        needs redis-server
 import { Redis as Client } from 'ioredis';
 import { Subject } from 'rxjs';
-import { openRedis } from '../src/actors/redis/open-redis.ts';
-import { createRowWriters } from '../src/actors/redis/row-writers.ts';
-import { seriesName } from '../src/actors/redis/series-names.ts';
-import { createShardReaders } from '../src/actors/shard/shard-readers.ts';
+import { openRedis } from '../src/actors/storage/redis/open-redis.ts';
+import { createRowWriters } from '../src/actors/storage/redis/row-writers.ts';
+import { seriesName } from '../src/actors/storage/redis/series-names.ts';
+import { createShardReaders } from '../src/actors/cluster/shard/shard-readers.ts';
 import { createRedisLinks } from '../src/actors/transports/redis-link.ts';
-import type { BrokerId, ClusterId, ShardId } from '../src/core/ids.ts';
-import { parseStorageUrl } from '../src/core/storage-url.ts';
-import { createInspector } from '../src/streams/inspector.ts';
+import type { BrokerId, ClusterId, ShardId } from '../src/core/base/ids.ts';
+import { parseStorageUrl } from '../src/core/base/net/storage-url.ts';
+import { createInspector } from '../src/streams/charts/inspector.ts';
 import { createRandom } from '../src/streams/random.ts';
-import { createRealClock } from '../src/streams/real-clock.ts';
+import { createRealClock } from '../src/streams/time/real-clock.ts';
 import { benchFlags, median } from './flags.ts';
 import { cpuSeconds, listening, sleep, start } from './support/children.ts';
 import { createEndlessShard, createSampleSource } from './support/endless-shard.ts';

@@ -2,7 +2,7 @@
 // two series share a definition, which is the worst case. With --peers, VictoriaMetrics gets the same.
 import { createHash } from 'node:crypto';
 import { compress } from 'snappyjs';
-import { prometheus } from '../src/core/proto.ts';
+import { prometheus } from '../src/core/data/proto/proto.ts';
 import { benchFlags } from './flags.ts';
 import { startBrokers } from './support/brokers.ts';
 import { sleep } from './support/children.ts';

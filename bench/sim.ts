@@ -2,14 +2,14 @@
 // measures how fast the Raft chart runs alone, which no simulator can exceed. Times are processor times, because other programs may be running.
 //
 //   vedette bench sim [--seconds=40] [--json]
-import type { BrokerId } from '../src/core/ids.ts';
-import { parseBrokerId } from '../src/core/ids.ts';
-import { limits } from '../src/core/limits.ts';
+import type { BrokerId } from '../src/core/base/ids.ts';
+import { parseBrokerId } from '../src/core/base/ids.ts';
+import { limits } from '../src/core/base/limits.ts';
 import type { RaftEvent } from '../src/machines/raft/events.ts';
 import { foundedBy } from '../src/machines/raft/membership.ts';
 import { raftMachine } from '../src/machines/raft/raft-machine.ts';
 import { raftDecisions } from '../src/machines/raft/vocabulary.ts';
-import { createStepper } from '../src/streams/stepper.ts';
+import { createStepper } from '../src/streams/charts/stepper.ts';
 import { drawOptions } from '../scenarios/engine/sim/options.ts';
 import { runSimulation } from '../scenarios/engine/sim/simulation.ts';
 import { benchFlags } from './flags.ts';

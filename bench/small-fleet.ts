@@ -5,9 +5,9 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
 import { freePortBase } from '../scenarios/engine/live/ports.ts';
-import type { Millis } from '../src/core/ids.ts';
-import { DAY_MS, HOUR_MS, MINUTE_MS } from '../src/core/units.ts';
-import { createRealClock } from '../src/streams/real-clock.ts';
+import type { Millis } from '../src/core/base/ids.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../src/core/base/text/units.ts';
+import { createRealClock } from '../src/streams/time/real-clock.ts';
 import { startAgent } from './agents/agent.ts';
 import { createHosts } from './agents/hosts.ts';
 import { createLightClients } from './agents/light-client.ts';

@@ -4,7 +4,7 @@
 //
 //   --seconds  the time for which the brokers are healthy, and then the time for which one stalls
 import { mkdirSync } from 'node:fs';
-import { createRealClock } from '../src/streams/real-clock.ts';
+import { createRealClock } from '../src/streams/time/real-clock.ts';
 import { startCluster, valuesOf } from './agents/cluster.ts';
 import { createHosts } from './agents/hosts.ts';
 import { Tally } from './agents/target.ts';

@@ -7,9 +7,9 @@
 //
 // One more agent dies when all have joined. The run fails unless this version meets every goal.
 import { mkdirSync } from 'node:fs';
-import type { HostsAnswer } from '../src/actors/queries/fetch-hosts.ts';
-import { describeError } from '../src/core/errors.ts';
-import { createRealClock } from '../src/streams/real-clock.ts';
+import type { HostsAnswer } from '../src/actors/query/queries/fetch-hosts.ts';
+import { describeError } from '../src/core/base/errors.ts';
+import { createRealClock } from '../src/streams/time/real-clock.ts';
 import { type Cluster, startCluster, UNCOUNTED_HOST } from './agents/cluster.ts';
 import { type BenchHost, createHosts } from './agents/hosts.ts';
 import { startLazyAgent } from './agents/lazy-agent.ts';

@@ -1,6 +1,6 @@
 // The current state of each simulated broker, and the speed at which to play the simulation.
 import { endings, type Lab, type LabFault } from '../scenarios/engine/sim/lab.ts';
-import type { Inspector } from '../src/streams/inspector.ts';
+import type { Inspector } from '../src/streams/charts/inspector.ts';
 import { type Member as StoryMember, roleOf } from '../web/src/break-it/story.ts';
 
 export interface Member extends StoryMember {

@@ -2,8 +2,8 @@
 import { batch, createSignal, onCleanup } from 'solid-js';
 import chart from 'virtual:raft-chart';
 import { type ActKind, createLab, type Lab } from '../scenarios/engine/sim/lab.ts';
-import { createRecorder, type Recorder } from '../src/actors/inspector/recorder.ts';
-import type { Inspector } from '../src/streams/inspector.ts';
+import { createRecorder, type Recorder } from '../src/actors/base/inspector/recorder.ts';
+import type { Inspector } from '../src/streams/charts/inspector.ts';
 import { type Change, eventsOf, type StoryEvent } from '../web/src/break-it/story.ts';
 import { tracksOf } from '../web/src/pages/inspector/recording-source.ts';
 import type { Fault, Message, Source } from '../web/src/pages/inspector/source.ts';

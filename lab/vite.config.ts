@@ -4,9 +4,9 @@ import { fileURLToPath } from 'node:url';
 import { defineConfig, type Plugin } from 'vite';
 import solid from 'vite-plugin-solid';
 import { pageHead } from '../web/page-head.ts';
-import { describeChart } from '../src/actors/inspector/describe-chart.ts';
-import { drawChart } from '../src/actors/inspector/draw-chart.ts';
-import { layOutChart } from '../src/actors/inspector/lay-out-chart.ts';
+import { describeChart } from '../src/actors/base/inspector/describe-chart.ts';
+import { drawChart } from '../src/actors/base/inspector/draw-chart.ts';
+import { layOutChart } from '../src/actors/base/inspector/lay-out-chart.ts';
 import { raftMachine } from '../src/machines/raft/raft-machine.ts';
 
 const path = (name: string) => fileURLToPath(new URL(name, import.meta.url));
@@ -35,7 +35,7 @@ function snapshotMessages(): Promise<string> {
 const modules: Readonly<Record<string, () => string | Promise<string>>> = {
   'node:os': () => 'export const constants = { errno: { EDQUOT: 122 } };',
   'native-functions': () =>
-    `export { crc32c } from ${JSON.stringify(path('../src/core/crc32c.ts'))};
+    `export { crc32c } from ${JSON.stringify(path('../src/core/base/crc32c.ts'))};
      export const nativeWriteDurably = null;`,
   proto: snapshotMessages,
   'virtual:raft-chart': async () => {

@@ -1,4 +1,4 @@
-// The parts of the addon. TypeScript code stands in for any part that is missing: src/actors/stores/native-functions.ts.
+// The parts of the addon. TypeScript code stands in for any part that is missing: src/actors/base/stores/native-functions.ts.
 #pragma once
 
 #include <node_api.h>

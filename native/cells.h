@@ -1,4 +1,4 @@
-// Accumulators. src/core/compute/cells.ts describes the layout, and why sums are kept with their rounding errors.
+// Accumulators. src/core/data/compute/cells.ts describes the layout, and why sums are kept with their rounding errors.
 #pragma once
 
 #include <cmath>
@@ -9,7 +9,7 @@
 
 namespace vedette {
 
-/** Same order as KINDS in src/core/compute/functions.ts. */
+/** Same order as KINDS in src/core/data/compute/functions.ts. */
 enum class Kind { kAvg, kMin, kMax, kSum, kCount, kFirst, kLast, kStddev, kRate, kIncrease, kQuantile };
 constexpr int kKinds = 11;
 

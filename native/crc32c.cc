@@ -1,5 +1,5 @@
 // CRC-32C (Castagnoli), the checksum of the log. Uses the CRC32 instruction of SSE 4.2, or slicing-by-8 on processors that do not have it.
-// src/core/crc32c.ts is the reference implementation, and test/unit/crc32c.test.ts compares the two.
+// src/core/base/crc32c.ts is the reference implementation, and test/unit/base/crc32c.test.ts compares the two.
 #include "addon.h"
 
 #include <array>

@@ -1,4 +1,4 @@
-// Reads packed chunks. src/core/compute/packed-chunk.ts has their layout, and src/core/series/column-codec.ts that of a column.
+// Reads packed chunks. src/core/data/compute/packed-chunk.ts has their layout, and src/core/data/series/column-codec.ts that of a column.
 // Damaged bytes give wrong numbers, but nothing beyond `end` is read.
 #pragma once
 

@@ -1,4 +1,4 @@
-// Computes aggregates of rows. src/core/compute/reduce.ts is a shorter version in TypeScript.
+// Computes aggregates of rows. src/core/data/compute/reduce.ts is a shorter version in TypeScript.
 #include "reduce.h"
 
 #include <algorithm>

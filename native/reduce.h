@@ -1,4 +1,4 @@
-// Reduces rows. src/core/compute/job.ts describes the input and output; reduce_binding.cc connects it to Node.
+// Reduces rows. src/core/data/compute/job.ts describes the input and output; reduce_binding.cc connects it to Node.
 #pragma once
 
 #include <cstdint>

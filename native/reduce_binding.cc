@@ -1,7 +1,7 @@
 // reduce(numbers: Float64Array, slabs: Float64Array[], headers, hosts, schemas, columns, groupOfSeries: Int32Array): Reduced
 //
 // `numbers` contains kind, quantile, startMs, endMs, stepMs, steps, hostGroups, seriesGroups, k (0: all groups), lowest and rest. The names are
-// those of src/core/compute/job.ts.
+// those of src/core/data/compute/job.ts.
 #include <cstring>
 
 #include "addon.h"

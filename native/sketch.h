@@ -1,4 +1,4 @@
-// DDSketch. See src/core/compute/sketch.ts.
+// DDSketch. See src/core/data/compute/sketch.ts.
 #pragma once
 
 #include <algorithm>

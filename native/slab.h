@@ -1,4 +1,4 @@
-// The shared memory of a broker's hot windows; src/core/compute/slab.ts describes the layout. The main thread keeps writing to it, so each
+// The shared memory of a broker's hot windows; src/core/data/compute/slab.ts describes the layout. The main thread keeps writing to it, so each
 // header is copied once and checked before use.
 #pragma once
 

@@ -1,4 +1,4 @@
-// Expands and writes the tags of Snappy's block format. src/core/protocols/snappy.ts describes the format, and must expand with the same results.
+// Expands and writes the tags of Snappy's block format. src/core/data/protocols/snappy.ts describes the format, and must expand with the same results.
 #include <cstddef>
 #include <cstdint>
 #include <cstring>

@@ -1,5 +1,5 @@
 // listSockets(countMax, done): asks netlink for the TCP sockets of this network namespace, in a thread of the pool. It needs no privilege.
-// `done` gets errno, the numbers of all sockets, and their peers' addresses. src/core/waits/socket-list.ts has the order of the numbers.
+// `done` gets errno, the numbers of all sockets, and their peers' addresses. src/core/host/waits/socket-list.ts has the order of the numbers.
 #include "addon.h"
 
 #ifdef __linux__

@@ -1,4 +1,4 @@
-// Reads a column of a block. docs/reference/blocks.md has the format, and src/core/blocks/unpack-column.ts must have the same results.
+// Reads a column of a block. docs/reference/blocks.md has the format, and src/core/data/blocks/unpack-column.ts must have the same results.
 //
 // The integers are computed as doubles, with the operations of the TypeScript code. That is exact for all that a writer makes. For other bytes
 // it cannot overflow, and both round alike.

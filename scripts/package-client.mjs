@@ -8,7 +8,7 @@ export async function packClient({ root, home, archives, run }) {
   // On a fresh checkout, these exist only after the set-up.
   const { build } = await import('rolldown');
   const { z } = await import('zod');
-  const { schemas } = await import(pathToFileURL(join(root, 'dist/src/actors/api/table/schemas.js')).href);
+  const { schemas } = await import(pathToFileURL(join(root, 'dist/src/actors/base/api/table/schemas.js')).href);
 
   function write(path, text) {
     mkdirSync(dirname(join(home, path)), { recursive: true });
@@ -32,7 +32,7 @@ export async function packClient({ root, home, archives, run }) {
   );
   const fields = Object.entries(schemas).map(([name, schema]) => `${name}: $${registry.get(schema).id};\n`);
   write(
-    'src/actors/api/table/schemas.d.ts',
+    'src/actors/base/api/table/schemas.d.ts',
     `${types.join('')}export declare const schemas: {\n${fields.join('')}};\n`,
   );
   copyTypes('src/client/node.d.ts');
@@ -55,7 +55,7 @@ export async function packClient({ root, home, archives, run }) {
   return join(archives, run('npm', ['pack', '--silent', '--pack-destination', archives], home).trim());
 }
 
-/** Turns a JSON Schema into a type. test/integration/package.test.ts compares the results with the types of zod. */
+/** Turns a JSON Schema into a type. test/integration/tools/package.test.ts compares the results with the types of zod. */
 function typeOf(node) {
   const { $ref, type, properties = {}, required = [], additionalProperties, prefixItems, items = {} } = node;
   if ($ref) return `$${$ref.split('/').at(-1)}`;

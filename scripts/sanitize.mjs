@@ -10,7 +10,7 @@ setUp('start', 'tests');
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const addon = 'dist/native/sanitized.node';
-const tests = ['blocks', 'columns', 'crc32c', 'node-disk', 'reduce', 'snappy'];
+const tests = ['storage/blocks', 'storage/columns', 'base/crc32c', 'base/node-disk', 'query/reduce', 'storage/snappy'];
 
 function fail(message) {
   process.stderr.write(`✘ ${message}\n`);

@@ -8,9 +8,9 @@ for (const node of programs.length > 0 ? programs : [process.execPath]) {
   const steps = [
     ['--version'],
     ['bin/vedette.mjs', '--version'],
-    ['--import', 'tsx', 'test/unit/log-store.test.ts'],
-    ['--import', 'tsx', 'test/unit/run-machine.test.ts'],
-    ['--import', 'tsx', 'test/sim/brokers.test.ts'],
+    ['--import', 'tsx', 'test/unit/base/log-store.test.ts'],
+    ['--import', 'tsx', 'test/unit/streams/run-machine.test.ts'],
+    ['--import', 'tsx', 'test/sim/broker/brokers.test.ts'],
   ];
   for (const step of steps) {
     const result = run(...step);

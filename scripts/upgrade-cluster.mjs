@@ -24,7 +24,7 @@ const FIRST_AGENT = 'first-release';
 const isSameSet = (one, other) => one.toSorted().join() === other.toSorted().join();
 const getJson = async (address, path) => (await fetch(`http://${address}${path}`)).json();
 
-const formatsOf = async (program) => (await import(join(program, 'dist/src/core/control/features.js'))).FEATURES;
+const formatsOf = async (program) => (await import(join(program, 'dist/src/core/features/control/features.js'))).FEATURES;
 
 async function createCluster(work, old) {
   const readByOld = await formatsOf(old);

@@ -7,7 +7,7 @@
 //   9  only the port adapters use timers, clocks and random numbers of the system
 //
 // It also checks that pages make their links and requests in the one way that works under a base path, and that servers parse URLs only with
-// src/core/url.ts.
+// src/core/base/net/url.ts.
 //
 // `node scripts/walls.mjs [DIR]` checks DIR (default: the repository), and exits with 1 if there is an error. oxlint checks for import cycles
 // and unhandled promises.
@@ -31,35 +31,35 @@ const ACTORS = [
   ...['provisioning', 'broker', 'dashboard', 'sign-on', 'transports'],
 ];
 /** These folders get their data from the reader, and do not know where it is kept. */
-const QUERY_FOLDERS = ['src/actors/queries/', 'src/actors/explain/', 'src/actors/promql/', 'src/actors/alerts/'];
+const QUERY_FOLDERS = ['src/actors/query/queries/', 'src/actors/query/explain/', 'src/actors/query/promql/', 'src/actors/alerts/'];
 const BEHIND_READER = /^src\/actors\/(?:history|redis|compute|shard\/window|reader(?!\/reader\.ts))\//;
 const WINDOW = /[sS]hard\??\.window\b|\bwindow\??\.(?:read|series|schemas|newest|hosts)\b/;
 /** The pages may import this file with `import type`, which leaves nothing in their bundle. */
-const API_TYPES = 'src/actors/api/table/json.ts';
+const API_TYPES = 'src/actors/base/api/table/json.ts';
 /** The client also runs in browsers. Only its entry for Node.js may import more than this. */
 const CLIENT = 'src/client/';
 const CLIENT_FOR_NODE = 'src/client/node.ts';
-const CLIENT_IMPORTS = ['rxjs', 'src/core/protocols/wire-reader.ts'];
+const CLIENT_IMPORTS = ['rxjs', 'src/core/data/protocols/wire-reader.ts'];
 /** Folders without I/O, with the packages that they may import. */
 const PURE_PACKAGES = { 'src/core': ['@prometheus-io/lezer-promql', 're2js'], 'src/machines': ['xstate'] };
 /** Only these files may import the generated messages. */
 const PROTO_FILES = /^src\/core\/proto[\w-]*\.ts$/;
 /** Packages that use the network, and the files that may import them. */
 const OUTSIDE_PACKAGES = /^(?:@grpc\/|ws$|ioredis$|node:(?:net|http|http2|https|tls|dgram|child_process)$)/;
-const OUTSIDE_ADAPTERS = ['src/actors/transports/', 'src/actors/stores/', 'src/cli/', 'scenarios/engine/live/'];
+const OUTSIDE_ADAPTERS = ['src/actors/transports/', 'src/actors/base/stores/', 'src/cli/', 'scenarios/engine/live/'];
 
 /** The adapters of the real clock, disk and network: only these files may use timers, clocks and random numbers of the system. */
 const ADAPTERS = [
-  'src/streams/real-clock.ts',
+  'src/streams/time/real-clock.ts',
   'src/actors/transports/',
-  'src/actors/stores/node-disk.ts',
-  'src/actors/stores/user-file.ts',
+  'src/actors/base/stores/disk/node-disk.ts',
+  'src/actors/base/stores/user-file.ts',
   'scenarios/engine/live/',
   // The runner measures its real speed.
   'scenarios/engine/sim/main.ts',
   'scenarios/engine/sim/fuzz/fuzz-command.ts',
   // Its text runs in browsers.
-  'src/actors/status-pages/script.ts',
+  'src/actors/features/status-pages/script.ts',
   // The only place of the simulated world that waits for real promises.
   'scenarios/engine/world/promises.ts',
 ];
@@ -100,7 +100,7 @@ const OWN_REQUEST = /(?<![.\w])fetch\(|\bnew (?:WebSocket|EventSource)\b/;
 /** These parse a host of any length. The URL of one of the program's own files has none. */
 const BARE_URL =
   /\bnew URL\((?!.*(?:import\.meta\.url|packageRoot))|\bURL\.(?:canParse|parse)\b|\bdomainTo\w+|\bz\.(?:url|httpUrl)\(/;
-const URL_FILES = ['src/core/url.ts', 'src/actors/stores/'];
+const URL_FILES = ['src/core/base/net/url.ts', 'src/actors/base/stores/'];
 
 const IMPORTS =
   /(?:import|export)\s[^;'"]*?from\s*['"]([^'"]+)['"]|import\s*['"]([^'"]+)['"]|import\(\s*['"]([^'"]+)['"]\s*\)/g;
@@ -138,7 +138,7 @@ function checkPackage(file, line, target) {
   } else if (pure !== undefined && !pure.includes(target)) {
     complain(file, line, `law 1: ${folderOf(file)} must not import ${target}`);
   } else if (folderOf(file) !== undefined && OUTSIDE_PACKAGES.test(target) && !isIn(file, OUTSIDE_ADAPTERS)) {
-    complain(file, line, `law 4: only actors/transports and actors/stores may import ${target}`);
+    complain(file, line, `law 4: only actors/transports and actors/base/stores may import ${target}`);
   }
 }
 
@@ -163,7 +163,7 @@ function checkFile(file, line, target, isTypes) {
   if (folder === undefined || target.startsWith('gen/services/')) return;
   const targetFolder = folderOf(target);
   if (target.startsWith('gen/')) {
-    if (!PROTO_FILES.test(file)) complain(file, line, `law 6: import generated messages from src/core/proto.ts`);
+    if (!PROTO_FILES.test(file)) complain(file, line, `law 6: import generated messages from src/core/data/proto/proto.ts`);
   } else if (targetFolder === undefined) {
     complain(file, line, `law 6: ${folder} must not import ${target}`);
   } else if (FOLDERS.indexOf(targetFolder) > FOLDERS.indexOf(folder)) {
@@ -173,7 +173,7 @@ function checkFile(file, line, target, isTypes) {
   if (ACTORS.includes(from) && ACTORS.indexOf(to) > ACTORS.indexOf(from))
     complain(file, line, `law 6: actors/${from} must not import actors/${to}, which is above it`);
   if (isIn(file, QUERY_FOLDERS) && BEHIND_READER.test(target))
-    complain(file, line, `law 6: actors/${from} must read through actors/reader/reader.ts, not ${target}`);
+    complain(file, line, `law 6: actors/${from} must read through actors/query/reader/reader.ts, not ${target}`);
   if (!isTypes && target.startsWith('src/actors/transports/') && !isIn(file, OUTSIDE_ADAPTERS))
     complain(file, line, `law 4: only cli and scenarios/engine/live may create ${target}`);
 }
@@ -198,13 +198,13 @@ function checkLines(file, text) {
   const isPage = file.startsWith('web/src/') && !isIn(file, ADDRESS_FILES);
   const getsUrls = isIn(file, ['src/core/', 'src/actors/']) && !isIn(file, URL_FILES);
   const rules = [
-    [getsUrls, BARE_URL, (found) => `law 7: use toUrl, parseUrl or isUrl of src/core/url.ts, not ${found}`],
+    [getsUrls, BARE_URL, (found) => `law 7: use toUrl, parseUrl or isUrl of src/core/base/net/url.ts, not ${found}`],
     [isPage, BARE_LINK, () => 'base path: write href={link(…)}, with link from web/src/frame/address.ts'],
     [isPage, OWN_ADDRESS, (found) => `base path: use path, go or dashboardUrl of frame/address.ts, not ${found}`],
     [isPage, OWN_REQUEST, (found) => `base path: use request of web/src/parts/api.ts, not ${found}`],
     [isTimeless, TIME_AND_RANDOM, (found) => `law 9: only port adapters may use ${found}; use a Clock or a Random`],
     [isPure, IO_GLOBALS, (found) => `law 1: ${found} does I/O; use events and effects instead`],
-    [isIn(file, QUERY_FOLDERS), WINDOW, (found) => `law 6: use actors/reader/reader.ts instead of ${found}`],
+    [isIn(file, QUERY_FOLDERS), WINDOW, (found) => `law 6: use actors/query/reader/reader.ts instead of ${found}`],
     [isMachine, PROMISES, (found) => `law 1: machines must not use promises (${found})`],
     [isMachine, LIVE_ACTORS, (found) => `law 1: machines must not use ${found}`],
   ];

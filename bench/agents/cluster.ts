@@ -1,10 +1,10 @@
 // The brokers of `bench agents`: with TLS, tokens, and the defaults that users get.
 import { appendFileSync, readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
-import { openEndMark } from '../../src/actors/stores/log/end-mark.ts';
-import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
-import { describeError } from '../../src/core/errors.ts';
-import type { HostId } from '../../src/core/ids.ts';
+import { openEndMark } from '../../src/actors/base/stores/log/end-mark.ts';
+import { createNodeDisk } from '../../src/actors/base/stores/disk/node-disk.ts';
+import { describeError } from '../../src/core/base/errors.ts';
+import type { HostId } from '../../src/core/base/ids.ts';
 import { sleep, start, stop } from '../support/children.ts';
 import { now } from '../support/figures.ts';
 import { startAgent } from './agent.ts';

@@ -3,12 +3,12 @@
 import type { Collector, Sample } from '../../src/actors/agent/collector.ts';
 import { addPrograms, addReadings } from '../../src/actors/agent/host-readings.ts';
 import { createSampleBuilder } from '../../src/actors/agent/sample-builder.ts';
-import { createRoster, type SyntheticHost } from '../../src/actors/fleet/roster.ts';
-import { createHostModel } from '../../src/actors/fleet/synthetic-host.ts';
-import { createProgramModel } from '../../src/actors/fleet/synthetic-programs.ts';
-import { present } from '../../src/core/assert.ts';
-import type { SeriesDefinition } from '../../src/core/frame.ts';
-import type { HostId, Millis } from '../../src/core/ids.ts';
+import { createRoster, type SyntheticHost } from '../../src/actors/agent/fleet/roster.ts';
+import { createHostModel } from '../../src/actors/agent/fleet/synthetic-host.ts';
+import { createProgramModel } from '../../src/actors/agent/fleet/synthetic-programs.ts';
+import { present } from '../../src/core/base/assert.ts';
+import type { SeriesDefinition } from '../../src/core/data/model/frame.ts';
+import type { HostId, Millis } from '../../src/core/base/ids.ts';
 
 export interface BenchHost extends Collector {
   readonly id: HostId;

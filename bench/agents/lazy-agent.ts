@@ -1,15 +1,15 @@
 // An agent of which one core can run thousands. It has the product's link, statechart and encoder, so a broker sees the same messages and
 // timeouts. But it only counts its rows, and makes each when it is first sent.
-import { createBatcher } from '../../src/actors/agent/batcher.ts';
-import { openBrokerLink } from '../../src/actors/agent/broker-link.ts';
+import { createBatcher } from '../../src/actors/agent/link/batcher.ts';
+import { openBrokerLink } from '../../src/actors/agent/link/broker-link.ts';
 import { addToQueue } from '../../src/actors/agent/recorder.ts';
 import { decodeRow, type SchemaTable } from '../../src/actors/agent/schema-table.ts';
-import type { QueuedRecord, SampleQueue } from '../../src/actors/stores/queue.ts';
-import type { SeriesDefinition } from '../../src/core/frame.ts';
-import type { AgentId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import type { Clock } from '../../src/streams/clock.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
+import type { QueuedRecord, SampleQueue } from '../../src/actors/base/stores/queue/queue.ts';
+import type { SeriesDefinition } from '../../src/core/data/model/frame.ts';
+import type { AgentId } from '../../src/core/base/ids.ts';
+import { limits } from '../../src/core/base/limits.ts';
+import type { Clock } from '../../src/streams/time/clock.ts';
+import { createInspector } from '../../src/streams/charts/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { type AgentAccess, countSessions } from './agent.ts';
 import type { BenchHost } from './hosts.ts';

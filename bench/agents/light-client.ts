@@ -3,11 +3,11 @@
 import { type ClientHttp2Session, connect, constants, type IncomingHttpHeaders } from 'node:http2';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { Subject } from 'rxjs';
-import type { ReporterPorts } from '../../src/actors/agent/broker-link.ts';
+import type { ReporterPorts } from '../../src/actors/agent/link/broker-link.ts';
 import { connectionProblem } from '../../src/actors/transports/connection-problem.ts';
 import { agentChannelOptions } from '../../src/actors/transports/grpc/grpc-client.ts';
 import { type Method, streamDefinition } from '../../src/actors/transports/grpc/grpc-definitions.ts';
-import { unavailable, VedetteError } from '../../src/core/errors.ts';
+import { unavailable, VedetteError } from '../../src/core/base/errors.ts';
 import type { Wire } from '../../src/streams/wire.ts';
 
 const HEADER_BYTES = 5;

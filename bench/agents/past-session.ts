@@ -3,11 +3,11 @@ import { filter, firstValueFrom, share, tap } from 'rxjs';
 import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
 import type { KnownSchema } from '../../src/actors/agent/schema-changes.ts';
 import { openSchemaTable } from '../../src/actors/agent/schema-table.ts';
-import { createSessionEncoder, type Row } from '../../src/actors/agent/session-encoder.ts';
-import type { MonitorClient } from '../../src/actors/api/monitor-client.ts';
-import type { Millis } from '../../src/core/ids.ts';
-import { pack } from '../../src/core/series-codec.ts';
-import { createRealClock } from '../../src/streams/real-clock.ts';
+import { createSessionEncoder, type Row } from '../../src/actors/agent/link/session-encoder.ts';
+import type { MonitorClient } from '../../src/actors/base/api/monitor-client.ts';
+import type { Millis } from '../../src/core/base/ids.ts';
+import { pack } from '../../src/core/data/model/series-codec.ts';
+import { createRealClock } from '../../src/streams/time/real-clock.ts';
 import type { BenchHost } from './hosts.ts';
 
 export interface PastSession {

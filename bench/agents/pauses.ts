@@ -1,5 +1,5 @@
-// The pauses that brokers have logged and counted (src/core/pauses.ts).
-import type { Millis } from '../../src/core/ids.ts';
+// The pauses that brokers have logged and counted (src/core/data/cluster/pauses.ts).
+import type { Millis } from '../../src/core/base/ids.ts';
 import type { Report } from '../support/figures.ts';
 import type { BrokerCounts } from './target.ts';
 

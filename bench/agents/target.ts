@@ -1,7 +1,7 @@
 // A store that `bench agents` measures, and what its senders count.
 import type { ChildProcess } from 'node:child_process';
-import type { Millis } from '../../src/core/ids.ts';
-import type { Clock } from '../../src/streams/clock.ts';
+import type { Millis } from '../../src/core/base/ids.ts';
+import type { Clock } from '../../src/streams/time/clock.ts';
 import type { BenchHost } from './hosts.ts';
 
 export interface Target {

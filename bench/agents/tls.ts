@@ -5,7 +5,7 @@ import { request } from 'node:https';
 import { type AddressInfo, createServer } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
-import { packageRoot } from '../../src/actors/stores/package-root.ts';
+import { packageRoot } from '../../src/actors/base/stores/package-root.ts';
 
 /** The launcher that users run. It chooses the flags of Node.js. */
 export const launcher = fileURLToPath(new URL('bin/vedette', packageRoot));

@@ -1,9 +1,9 @@
 // VictoriaMetrics as the peer of `bench agents`. Each host has a TLS connection, and sends each row as one request of remote write.
 import { readFileSync } from 'node:fs';
 import { connect, createSecureContext, type SecureContext } from 'node:tls';
-import type { SeriesDefinition } from '../../src/core/frame.ts';
-import type { Millis } from '../../src/core/ids.ts';
-import type { Clock } from '../../src/streams/clock.ts';
+import type { SeriesDefinition } from '../../src/core/data/model/frame.ts';
+import type { Millis } from '../../src/core/base/ids.ts';
+import type { Clock } from '../../src/streams/time/clock.ts';
 import { createRequest, fillRequest, type Request } from '../peers/remote-write.ts';
 import type { Peer } from '../peers/time-series.ts';
 import { listening, start, stop } from '../support/children.ts';

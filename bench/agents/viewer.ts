@@ -1,5 +1,5 @@
 // The queries of somebody who keeps the pages open: those of **Hosts**, **Top** and one host, and a dashboard in PromQL. All show the last hour.
-import { describeError } from '../../src/core/errors.ts';
+import { describeError } from '../../src/core/base/errors.ts';
 import { forEachConcurrently } from '../../src/streams/concurrency.ts';
 import { sleep } from '../support/children.ts';
 import { now } from '../support/figures.ts';

@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { packageRoot } from '../../src/actors/stores/package-root.ts';
+import { packageRoot } from '../../src/actors/base/stores/package-root.ts';
 
 const THIS_PROGRAM = fileURLToPath(packageRoot);
 const read = (root: string, name: string): unknown => JSON.parse(readFileSync(join(root, name), 'utf8'));

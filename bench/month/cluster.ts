@@ -2,10 +2,10 @@
 // say. A small import, repeated for each entry, does both. Then the files take the place of their own, and the last minutes are sent.
 import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { compress } from 'snappyjs';
-import { historyDirectories } from '../../src/actors/history/shard-files.ts';
+import { historyDirectories } from '../../src/actors/storage/history/files/shard-files.ts';
 import { createMonitorClients } from '../../src/actors/transports/grpc/grpc-client.ts';
-import { prometheus } from '../../src/core/proto.ts';
-import { MINUTE_MS } from '../../src/core/units.ts';
+import { prometheus } from '../../src/core/data/proto/proto.ts';
+import { MINUTE_MS } from '../../src/core/base/text/units.ts';
 import { startBrokers } from '../support/brokers.ts';
 import { sleep } from '../support/children.ts';
 import { DEFAULT_MEMORY, post } from '../support/exporter-client.ts';

@@ -1,10 +1,10 @@
 // Writes a set through the broker's own store, hour by hour, so that its files are cut and merged as in a running broker.
-import { schemaOf } from '../../src/actors/shard/schemas.ts';
-import type { HostRows, SampleRecord, Schema } from '../../src/core/frame.ts';
-import { limits } from '../../src/core/limits.ts';
-import { shardOf } from '../../src/core/placement.ts';
-import { pack } from '../../src/core/series-codec.ts';
-import { HOUR_MS } from '../../src/core/units.ts';
+import { schemaOf } from '../../src/actors/cluster/shard/schemas.ts';
+import type { HostRows, SampleRecord, Schema } from '../../src/core/data/model/frame.ts';
+import { limits } from '../../src/core/base/limits.ts';
+import { shardOf } from '../../src/core/data/cluster/placement.ts';
+import { pack } from '../../src/core/data/model/series-codec.ts';
+import { HOUR_MS } from '../../src/core/base/text/units.ts';
 import type { Report } from '../support/figures.ts';
 import { historyFiles } from '../support/history-files.ts';
 import { usageOf } from '../support/process-usage.ts';

@@ -1,5 +1,5 @@
 // Imports a set into VictoriaMetrics, and has it merge all its parts, which is its best case.
-import { HOUR_MS } from '../../src/core/units.ts';
+import { HOUR_MS } from '../../src/core/base/text/units.ts';
 import { sleep } from '../support/children.ts';
 import { PEER, startVictoria } from '../support/exporter-client.ts';
 import type { Report } from '../support/figures.ts';

@@ -1,6 +1,6 @@
 // The month of `bench exporters`: the size of the history, the cost of writing it, and queries over all of it.
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { HOUR_MS } from '../../src/core/units.ts';
+import { HOUR_MS } from '../../src/core/base/text/units.ts';
 import type { BenchFlags } from '../flags.ts';
 import { PEER } from '../support/exporter-client.ts';
 import type { Report } from '../support/figures.ts';

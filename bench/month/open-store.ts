@@ -1,15 +1,15 @@
 // Opens the history of a data directory as a broker with default flags does.
-import { blockTools } from '../../src/actors/history/blocks/node-tools.ts';
-import { createHistoryStore } from '../../src/actors/history/create-history-store.ts';
-import { createEngineClient } from '../../src/actors/history/engine-client.ts';
-import type { HistoryStore } from '../../src/actors/history/history-store.ts';
-import { historyDirectories } from '../../src/actors/history/shard-files.ts';
-import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
-import { engineProcesses } from '../../src/actors/transports/engine-processes.ts';
-import { DAY_MS } from '../../src/core/units.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
+import { blockTools } from '../../src/actors/storage/history/blocks/node-tools.ts';
+import { createHistoryStore } from '../../src/actors/storage/history/create-history-store.ts';
+import { createEngineClient } from '../../src/actors/storage/history/engine/engine-client.ts';
+import type { HistoryStore } from '../../src/actors/storage/history/history-store.ts';
+import { historyDirectories } from '../../src/actors/storage/history/files/shard-files.ts';
+import { createNodeDisk } from '../../src/actors/base/stores/disk/node-disk.ts';
+import { engineProcesses } from '../../src/actors/transports/host/engine-processes.ts';
+import { DAY_MS } from '../../src/core/base/text/units.ts';
+import { createInspector } from '../../src/streams/charts/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
-import { createRealClock } from '../../src/streams/real-clock.ts';
+import { createRealClock } from '../../src/streams/time/real-clock.ts';
 
 const RETENTION = { rawMs: 7 * DAY_MS, minuteMs: 400 * DAY_MS, bytesMax: Number.POSITIVE_INFINITY };
 

@@ -1,5 +1,5 @@
 // The queries over the whole month, and the comparison of their answers.
-import { HOUR_MS, MINUTE_MS } from '../../src/core/units.ts';
+import { HOUR_MS, MINUTE_MS } from '../../src/core/base/text/units.ts';
 import { rangePath } from '../support/exporter-client.ts';
 import { LIVE_MS, nameOf, type SampleSet, SCRAPE_MS } from './sets.ts';
 

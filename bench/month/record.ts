@@ -1,9 +1,9 @@
 // Records this machine's node_exporter and the agent's collector once a second, while a shell loop gives the machine some work.
 import { createProcCollector } from '../../src/actors/agent/proc-collector.ts';
-import { cached } from '../../src/core/cached.ts';
-import type { SeriesDefinition } from '../../src/core/frame.ts';
-import { seriesKey } from '../../src/core/names.ts';
-import { fromPromqlLabels } from '../../src/core/prometheus/series.ts';
+import { cached } from '../../src/core/base/cached.ts';
+import type { SeriesDefinition } from '../../src/core/data/model/frame.ts';
+import { seriesKey } from '../../src/core/data/model/names.ts';
+import { fromPromqlLabels } from '../../src/core/data/prometheus/series.ts';
 import { listening, sleep, start, stop } from '../support/children.ts';
 import { labelsOfKey, scrapeValues } from '../support/exporter-fleet.ts';
 import type { Report } from '../support/figures.ts';

@@ -1,6 +1,6 @@
 // Makes any number of values from a recorded series. It replays stretches of the recording in random order: a counter's increases, and a
 // gauge's values. Each change gets up to 10 % of noise at the series' own resolution, so that no compressor finds a stretch twice.
-import type { SeriesDefinition } from '../../src/core/frame.ts';
+import type { SeriesDefinition } from '../../src/core/data/model/frame.ts';
 import type { Random } from '../../src/streams/random.ts';
 import type { RecordedSeries } from './record.ts';
 

@@ -1,9 +1,9 @@
 // The sets of samples that the month's part of `bench exporters` stores. The same recording and sizes always give the same samples.
-import type { SeriesDefinition } from '../../src/core/frame.ts';
-import type { HostId, Millis } from '../../src/core/ids.ts';
-import { labelsOf } from '../../src/core/prometheus/selector.ts';
-import { fromPromqlLabels } from '../../src/core/prometheus/series.ts';
-import { HOUR_MS, MINUTE_MS } from '../../src/core/units.ts';
+import type { SeriesDefinition } from '../../src/core/data/model/frame.ts';
+import type { HostId, Millis } from '../../src/core/base/ids.ts';
+import { labelsOf } from '../../src/core/data/prometheus/selector.ts';
+import { fromPromqlLabels } from '../../src/core/data/prometheus/series.ts';
+import { HOUR_MS, MINUTE_MS } from '../../src/core/base/text/units.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import type { RecordedSeries, Recording } from './record.ts';
 import { createReplay, type Pattern, patternOf } from './replay.ts';

@@ -10,7 +10,7 @@ import {
   type ServiceClientConstructor,
 } from '@grpc/grpc-js';
 import { loadSync } from '@grpc/proto-loader';
-import { packageRoot } from '../../src/actors/stores/package-root.ts';
+import { packageRoot } from '../../src/actors/base/stores/package-root.ts';
 import { listening, sleep, start, stop } from '../support/children.ts';
 
 const proto = fileURLToPath(new URL('bench/peers/etcd.proto', packageRoot));

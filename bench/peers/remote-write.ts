@@ -3,7 +3,7 @@
 // block format.
 //
 //   WriteRequest { 1: TimeSeries { 1: Label { 1: name, 2: value } …, 2: Sample { 1: double, 2: ms since 1970 } … } … }
-import { cached } from '../../src/core/cached.ts';
+import { cached } from '../../src/core/base/cached.ts';
 import type { Batch } from '../support/fleet.ts';
 
 /** The size of a Sample: tag, length; tag, double; tag, time. */

@@ -1,7 +1,7 @@
 // Subscribes to the newest row of a host, over WebSocket or WebTransport, and measures the age of the last row received every few milliseconds.
 // Prints the ages as JSON.
 import WebSocket from 'ws';
-import { vedette } from '../../src/core/proto.ts';
+import { vedette } from '../../src/core/data/proto/proto.ts';
 import type { WebTransportOffer } from '../../src/actors/transports/quic/webtransport-server.ts';
 import { connectWebTransport } from './webtransport-client.ts';
 

@@ -2,7 +2,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { packageRoot } from '../../src/actors/stores/package-root.ts';
+import { packageRoot } from '../../src/actors/base/stores/package-root.ts';
 import { createMonitorClients } from '../../src/actors/transports/grpc/grpc-client.ts';
 import { sleep, start, stop } from './children.ts';
 import { now } from './figures.ts';

@@ -2,7 +2,7 @@
 // becomes a file.
 import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
-import { HOUR_MS, MINUTE_MS } from '../../src/core/units.ts';
+import { HOUR_MS, MINUTE_MS } from '../../src/core/base/text/units.ts';
 import type { BenchFlags } from '../flags.ts';
 import { startBrokers } from './brokers.ts';
 import { sleep } from './children.ts';

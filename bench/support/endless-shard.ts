@@ -1,17 +1,17 @@
 // A fake shard with an endless log. Each entry has the next second of some hosts. The first row is sampled from this machine; each later row
 // differs a little from the one before.
 import { BehaviorSubject, Subject } from 'rxjs';
-import type { RaftGroup, RaftStatus } from '../../src/actors/raft/raft-group.ts';
+import type { RaftGroup, RaftStatus } from '../../src/actors/cluster/raft/raft-group.ts';
 import { createProcCollector } from '../../src/actors/agent/proc-collector.ts';
-import { SeriesMemory } from '../../src/actors/shard/series/series-memory.ts';
-import { SeriesStore } from '../../src/actors/shard/series/series-store.ts';
-import { schemaOf } from '../../src/actors/shard/schemas.ts';
-import type { Shard } from '../../src/actors/shard/shard.ts';
-import type { AppliedEntry, HostRecord, HostRows, Schema } from '../../src/core/frame.ts';
-import { type BrokerId, type HostId, type ShardId, shardGroup } from '../../src/core/ids.ts';
-import { pack } from '../../src/core/series-codec.ts';
+import { SeriesMemory } from '../../src/actors/cluster/shard/series/series-memory.ts';
+import { SeriesStore } from '../../src/actors/cluster/shard/series/series-store.ts';
+import { schemaOf } from '../../src/actors/cluster/shard/schemas.ts';
+import type { Shard } from '../../src/actors/cluster/shard/shard.ts';
+import type { AppliedEntry, HostRecord, HostRows, Schema } from '../../src/core/data/model/frame.ts';
+import { type BrokerId, type HostId, type ShardId, shardGroup } from '../../src/core/base/ids.ts';
+import { pack } from '../../src/core/data/model/series-codec.ts';
 import { foundedBy, inForce } from '../../src/machines/raft/membership.ts';
-import { createRealClock } from '../../src/streams/real-clock.ts';
+import { createRealClock } from '../../src/streams/time/real-clock.ts';
 import { createRandom } from '../../src/streams/random.ts';
 
 export interface SampleSource {

@@ -1,6 +1,6 @@
 // The day of `bench exporters`: queries over the last hour, 6 hours and 24 hours, while samples keep arriving. The long ranges need files
 // and memory together.
-import { HOUR_MS, MINUTE_MS } from '../../src/core/units.ts';
+import { HOUR_MS, MINUTE_MS } from '../../src/core/base/text/units.ts';
 import { forEachConcurrently } from '../../src/streams/concurrency.ts';
 import { sleep } from './children.ts';
 import { type Day, type DayOptions, type DayStore, type DayStores, keepSending, openDay } from './day-stores.ts';

@@ -1,6 +1,6 @@
 // A fleet of node_exporters as a Prometheus sends it: about 1,000 series a host, divided among queues, 2,000 samples in a request.
 import { compress } from 'snappyjs';
-import { prometheus } from '../../src/core/proto.ts';
+import { prometheus } from '../../src/core/data/proto/proto.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { listening, sleep, start, stop } from './children.ts';
 

@@ -1,6 +1,6 @@
 // Reports many hosts to a broker in one session. It sends as many batches at once as the broker allows.
-import type { MonitorClient } from '../../src/actors/api/monitor-client.ts';
-import { pack } from '../../src/core/series-codec.ts';
+import type { MonitorClient } from '../../src/actors/base/api/monitor-client.ts';
+import { pack } from '../../src/core/data/model/series-codec.ts';
 import type { Fleet } from './fleet.ts';
 import type { Lane } from './ingest-load.ts';
 

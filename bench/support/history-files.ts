@@ -2,8 +2,8 @@
 import { readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { packageRoot } from '../../src/actors/stores/package-root.ts';
-import { type HistoryFile, parseHistoryFile } from '../../src/core/history/files.ts';
+import { packageRoot } from '../../src/actors/base/stores/package-root.ts';
+import { type HistoryFile, parseHistoryFile } from '../../src/core/data/history/files.ts';
 import { sleep } from './children.ts';
 import { readMetrics } from './store.ts';
 

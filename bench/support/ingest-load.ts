@@ -1,5 +1,5 @@
 // Sends the rows of a fleet over several connections (lanes), each with its own hosts: once a second, as agents do, or as fast as possible.
-import { limits } from '../../src/core/limits.ts';
+import { limits } from '../../src/core/base/limits.ts';
 import { sleep } from './children.ts';
 import type { Batch, Fleet } from './fleet.ts';
 

@@ -4,7 +4,7 @@ import { firstValueFrom } from 'rxjs';
 import type * as Certificates from '../../src/actors/transports/certificates.ts';
 import type * as Peers from '../../src/actors/transports/grpc/grpc-peers.ts';
 import type * as Server from '../../src/actors/transports/grpc/grpc-server.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
+import type { BrokerId } from '../../src/core/base/ids.ts';
 import { sleep } from './children.ts';
 
 const TURN_MS = 200;

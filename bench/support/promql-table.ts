@@ -1,9 +1,9 @@
 // A query for every function, aggregation and operator of PromQL. They are made from the evaluator's own tables, so a new one is included.
-import { ACCUMULATORS } from '../../src/core/promql/accumulators.ts';
-import { SELECTING } from '../../src/core/promql/aggregate.ts';
-import { OPERATORS } from '../../src/core/promql/binary.ts';
-import { SIGNATURES } from '../../src/core/promql/functions.ts';
-import { SET_OPERATORS } from '../../src/core/promql/syntax.ts';
+import { ACCUMULATORS } from '../../src/core/data/promql/accumulators.ts';
+import { SELECTING } from '../../src/core/data/promql/aggregate.ts';
+import { OPERATORS } from '../../src/core/data/promql/binary.ts';
+import { SIGNATURES } from '../../src/core/data/promql/functions.ts';
+import { SET_OPERATORS } from '../../src/core/data/promql/syntax.ts';
 
 export interface Operands {
   /** Series with the labels `instance` and `le`, which together tell them apart. */

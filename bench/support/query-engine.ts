@@ -1,21 +1,21 @@
 // Measures the query engine of one broker alone, in this process.
-import { createInlinePool, type ReducePool } from '../../src/actors/compute/reduce-pool.ts';
-import { createReader } from '../../src/actors/reader/create-reader.ts';
-import { createThreadPool } from '../../src/actors/compute/thread-pool.ts';
-import { SeriesMemory } from '../../src/actors/shard/series/series-memory.ts';
-import { SeriesStore } from '../../src/actors/shard/series/series-store.ts';
-import { createHotWindow } from '../../src/actors/shard/window/hot-window.ts';
-import { schemaOf } from '../../src/actors/shard/schemas.ts';
-import { createWindowBudget } from '../../src/actors/shard/window/window-budget.ts';
-import { parseFunction } from '../../src/core/compute/functions.ts';
-import { merge } from '../../src/core/compute/partial.ts';
-import { reduce } from '../../src/core/compute/reduce.ts';
-import type { ReduceRequest } from '../../src/core/compute/request.ts';
-import type { HostId } from '../../src/core/ids.ts';
-import { pack } from '../../src/core/series-codec.ts';
-import { finish } from '../../src/core/work.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { createRealClock } from '../../src/streams/real-clock.ts';
+import { createInlinePool, type ReducePool } from '../../src/actors/query/pool/reduce-pool.ts';
+import { createReader } from '../../src/actors/query/reader/create-reader.ts';
+import { createThreadPool } from '../../src/actors/query/pool/thread-pool.ts';
+import { SeriesMemory } from '../../src/actors/cluster/shard/series/series-memory.ts';
+import { SeriesStore } from '../../src/actors/cluster/shard/series/series-store.ts';
+import { createHotWindow } from '../../src/actors/cluster/shard/window/hot-window.ts';
+import { schemaOf } from '../../src/actors/cluster/shard/schemas.ts';
+import { createWindowBudget } from '../../src/actors/cluster/shard/window/window-budget.ts';
+import { parseFunction } from '../../src/core/data/compute/functions.ts';
+import { merge } from '../../src/core/data/compute/partial.ts';
+import { reduce } from '../../src/core/data/compute/reduce.ts';
+import type { ReduceRequest } from '../../src/core/data/compute/request.ts';
+import type { HostId } from '../../src/core/base/ids.ts';
+import { pack } from '../../src/core/data/model/series-codec.ts';
+import { finish } from '../../src/core/base/work.ts';
+import { createInspector } from '../../src/streams/charts/inspector.ts';
+import { createRealClock } from '../../src/streams/time/real-clock.ts';
 import { ms, now, type Report, spreadOf } from './figures.ts';
 import { createFleet } from './fleet.ts';
 

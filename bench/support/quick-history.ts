@@ -7,7 +7,7 @@
 //   BENCH_QUICK_MEMORY=1  rows are looked at often, and the log and schemas, which age by the monotonic clock, age within seconds
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { limits } from '../../src/core/limits.ts';
+import { limits } from '../../src/core/base/limits.ts';
 
 /** A broker has the limits of the bundle, and its history process those of dist/src. */
 const bundled = createRequire(import.meta.url)('../../bundle/limits.cjs') as { readonly limits: typeof limits };

@@ -3,19 +3,19 @@
 //
 //   node dist/bench/support/raft-member-process.js ID DIRECTORY id=grpc-address=client-address …
 import { Server, ServerCredentials, type ServerDuplexStream } from '@grpc/grpc-js';
-import { createPeers } from '../../src/actors/peers/create-peers.ts';
-import { splitPeerMessages } from '../../src/actors/peers/peer-messages.ts';
-import { createRaftGroups } from '../../src/actors/peers/raft-groups.ts';
-import { crc32c } from '../../src/actors/stores/native-functions.ts';
-import { openLog } from '../../src/actors/stores/create-log-store.ts';
-import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
+import { createPeers } from '../../src/actors/cluster/peers/create-peers.ts';
+import { splitPeerMessages } from '../../src/actors/cluster/peers/peer-messages.ts';
+import { createRaftGroups } from '../../src/actors/cluster/peers/raft-groups.ts';
+import { crc32c } from '../../src/actors/base/stores/native-functions.ts';
+import { openLog } from '../../src/actors/base/stores/log/create-log-store.ts';
+import { createNodeDisk } from '../../src/actors/base/stores/disk/node-disk.ts';
 import { raftDefinition } from '../../src/actors/transports/grpc/grpc-definitions.ts';
 import { createGrpcPeers } from '../../src/actors/transports/grpc/grpc-peers.ts';
 import type { PeerServerStream } from '../../src/actors/transports/grpc/peer-lanes.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
+import type { BrokerId } from '../../src/core/base/ids.ts';
+import { createInspector } from '../../src/streams/charts/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
-import { createRealClock } from '../../src/streams/real-clock.ts';
+import { createRealClock } from '../../src/streams/time/real-clock.ts';
 import { answerAll, memberService, COUNT_MISSING, ID_BYTES, PROPOSE, SERVES, TERM } from './member-client.ts';
 
 const [id = '', directory = '', ...places] = process.argv.slice(2);

@@ -1,8 +1,8 @@
 // Starts the agent of this machine as users do, and reads what a broker has stored of it.
 import type { ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import type { Json } from '../../src/actors/api/table/json.ts';
-import { packageRoot } from '../../src/actors/stores/package-root.ts';
+import type { Json } from '../../src/actors/base/api/table/json.ts';
+import { packageRoot } from '../../src/actors/base/stores/package-root.ts';
 import { start } from './children.ts';
 
 /** The script sets the flags for V8. */

@@ -1,17 +1,17 @@
 // A dashboard whose only broker sends a row of one host, 20 times a second. It prints "ready" when clients can connect.
 import { Subject } from 'rxjs';
-import { NO_FIGURES } from '../../src/actors/api/metrics-text.ts';
+import { NO_FIGURES } from '../../src/actors/base/api/metrics-text.ts';
 import { createDashboard } from '../../src/actors/dashboard/dashboard.ts';
-import { webTransportRoute } from '../../src/actors/transports/webtransport-route.ts';
-import type { MonitorClient } from '../../src/actors/api/monitor-client.ts';
-import type { BrowserConnection } from '../../src/actors/dashboard/browser-connection.ts';
-import { startHttpServer } from '../../src/actors/transports/http-server.ts';
+import { webTransportRoute } from '../../src/actors/transports/http/webtransport-route.ts';
+import type { MonitorClient } from '../../src/actors/base/api/monitor-client.ts';
+import type { BrowserConnection } from '../../src/actors/dashboard/live/browser-connection.ts';
+import { startHttpServer } from '../../src/actors/transports/http/http-server.ts';
 import { startWebTransport } from '../../src/actors/transports/quic/webtransport-server.ts';
-import { startWsServer } from '../../src/actors/transports/ws-server.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
+import { startWsServer } from '../../src/actors/transports/http/ws-server.ts';
+import { vedette } from '../../src/core/data/proto/proto.ts';
+import { createInspector } from '../../src/streams/charts/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
-import { createRealClock } from '../../src/streams/real-clock.ts';
+import { createRealClock } from '../../src/streams/time/real-clock.ts';
 
 const [host = '127.0.0.1', port = '8080'] = process.argv.slice(2);
 const PATH = '/api/v1/stream';

@@ -1,6 +1,6 @@
 // Many hosts with the series of real ones, which one forwarder reports at a slow pace.
-import type { MonitorClient } from '../../src/actors/api/monitor-client.ts';
-import { pack, seriesToProto } from '../../src/core/series-codec.ts';
+import type { MonitorClient } from '../../src/actors/base/api/monitor-client.ts';
+import { pack, seriesToProto } from '../../src/core/data/model/series-codec.ts';
 import { createHosts } from '../agents/hosts.ts';
 
 export const ROW_EVERY_SECONDS = 30;

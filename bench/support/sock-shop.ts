@@ -2,7 +2,7 @@
 // and those during it in `anomalous.csv`. The two were recorded hours apart, so their rows are joined, one second after another.
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { cached } from '../../src/core/cached.ts';
+import { cached } from '../../src/core/base/cached.ts';
 
 /** The columns are called SERVICE_METRIC. Most services have only the first two. */
 export const SOCK_SHOP_METRICS = ['cpu', 'mem', 'lod', 'lat_50', 'lat_90', 'lat_99'];

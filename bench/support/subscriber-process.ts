@@ -2,7 +2,7 @@
 //
 //   node dist/bench/support/subscriber-process.js COUNT ADDRESS …
 import { createMonitorClients } from '../../src/actors/transports/grpc/grpc-client.ts';
-import { vedette } from '../../src/core/proto.ts';
+import { vedette } from '../../src/core/data/proto/proto.ts';
 
 const REPORT_EVERY_MS = 100;
 const [count = '', ...addresses] = process.argv.slice(2);

@@ -2,10 +2,10 @@
 import { firstValueFrom, filter, share } from 'rxjs';
 import { addReadings } from '../../src/actors/agent/host-readings.ts';
 import { createSampleBuilder } from '../../src/actors/agent/sample-builder.ts';
-import type { MonitorClient } from '../../src/actors/api/monitor-client.ts';
-import type { SyntheticHost } from '../../src/actors/fleet/roster.ts';
-import { createHostModel } from '../../src/actors/fleet/synthetic-host.ts';
-import { seriesToProto } from '../../src/core/series-codec.ts';
+import type { MonitorClient } from '../../src/actors/base/api/monitor-client.ts';
+import type { SyntheticHost } from '../../src/actors/agent/fleet/roster.ts';
+import { createHostModel } from '../../src/actors/agent/fleet/synthetic-host.ts';
+import { seriesToProto } from '../../src/core/data/model/series-codec.ts';
 
 const BATCH_SECONDS = 300;
 

@@ -1,6 +1,6 @@
 // The builds that a benchmark compares.
 import { fileURLToPath } from 'node:url';
-import { packageRoot } from '../../src/actors/stores/package-root.ts';
+import { packageRoot } from '../../src/actors/base/stores/package-root.ts';
 
 const RELEASE = '0.4.0';
 

@@ -4,9 +4,9 @@ import { createSocket } from 'node:dgram';
 import { QuicConnection } from '../../src/actors/transports/quic/quic-connection.ts';
 import { loadQuiche } from '../../src/actors/transports/quic/quiche.ts';
 import type { WebTransportOffer } from '../../src/actors/transports/quic/webtransport-server.ts';
-import { encodeFrame, FRAME, FrameReader, type Frame } from '../../src/core/http3/frames.ts';
-import { decodeHeaders, encodeHeaders } from '../../src/core/http3/qpack.ts';
-import { readVarint, varint } from '../../src/core/http3/varint.ts';
+import { encodeFrame, FRAME, FrameReader, type Frame } from '../../src/core/base/net/http3/frames.ts';
+import { decodeHeaders, encodeHeaders } from '../../src/core/base/net/http3/qpack.ts';
+import { readVarint, varint } from '../../src/core/base/net/http3/varint.ts';
 
 export interface WebTransportHandlers {
   message(data: string | Uint8Array): void;

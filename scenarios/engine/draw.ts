@@ -1,4 +1,4 @@
-import { present } from '../../src/core/assert.ts';
+import { present } from '../../src/core/base/assert.ts';
 import type { Random } from '../../src/streams/random.ts';
 
 /** One of the items, each with the same chance. */

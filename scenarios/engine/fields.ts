@@ -3,10 +3,10 @@
 //   file ─▶ plain values ─▶ read ─▶ checked, typed value        typed value ─▶ write ─▶ plain values without defaults
 //
 // An error names the field (steps[2].target) and suggests the most similar valid word.
-import { didYouMean } from '../../src/core/did-you-mean.ts';
-import type { Millis } from '../../src/core/ids.ts';
-import { isObject } from '../../src/core/is-object.ts';
-import { parseDuration } from '../../src/core/units.ts';
+import { didYouMean } from '../../src/core/base/text/did-you-mean.ts';
+import type { Millis } from '../../src/core/base/ids.ts';
+import { isObject } from '../../src/core/base/is-object.ts';
+import { parseDuration } from '../../src/core/base/text/units.ts';
 
 type Path = readonly (string | number)[];
 

@@ -6,9 +6,9 @@ import {
   isTypedInRules,
   keepTexts,
   mistakeOf,
-} from '../../src/actors/stores/yaml-rules.ts';
-import { describeFileError, invalidArgument } from '../../src/core/errors.ts';
-import { isObject } from '../../src/core/is-object.ts';
+} from '../../src/actors/base/stores/yaml-rules.ts';
+import { describeFileError, invalidArgument } from '../../src/core/base/errors.ts';
+import { isObject } from '../../src/core/base/is-object.ts';
 import { type Codec, FieldError, pathText, type Schema } from './fields.ts';
 
 /** The alternatives of a schema, and those of its items. */

@@ -1,9 +1,9 @@
 // docs/reference/limits.md
 import { readdirSync } from 'node:fs';
-import { configKeys } from '../../src/actors/control/cluster-config.ts';
-import { isObject } from '../../src/core/is-object.ts';
-import { limits } from '../../src/core/limits.ts';
-import { durationText, sizeText } from '../../src/core/units.ts';
+import { configKeys } from '../../src/actors/cluster/control/cluster-config.ts';
+import { isObject } from '../../src/core/base/is-object.ts';
+import { limits } from '../../src/core/base/limits.ts';
+import { durationText, sizeText } from '../../src/core/base/text/units.ts';
 import { commentsIn } from './comments.ts';
 import { code, page, prose, table } from './markdown.ts';
 
@@ -44,7 +44,7 @@ function rowsOf(section: string, values: unknown, comments: ReadonlyMap<string, 
 }
 
 export function limitsPage(): string {
-  const files = [...readdirSync('src/core/limits').map((name) => `src/core/limits/${name}`), 'src/core/limits.ts'];
+  const files = [...readdirSync('src/core/base/limits').map((name) => `src/core/base/limits/${name}`), 'src/core/base/limits.ts'];
   const comments = new Map(
     files.flatMap((file) => [...commentsIn(file)]).map(([path, text]) => [path.replace(/^limits\./, ''), text]),
   );
@@ -54,7 +54,7 @@ export function limitsPage(): string {
     ...[min, max, defaultValue].map(String),
     prose(description),
   ]);
-  return page('Limits', 'src/core/limits.ts, src/core/limits and src/actors/control/cluster-config.ts', [
+  return page('Limits', 'src/core/base/limits.ts, src/core/base/limits and src/actors/cluster/control/cluster-config.ts', [
     'These are the sizes, counts and timeouts of the program. Only the [settings](#settings) and some [flags](flags.md) change them.',
     sections.map(([name]) => `[${name}](#${name.toLowerCase()})`).join(' · '),
     '## Settings',

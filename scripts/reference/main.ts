@@ -1,4 +1,4 @@
-// `npm run reference`: writes docs/reference from the program. test/unit/docs.test.ts fails if that is not up to date.
+// `npm run reference`: writes docs/reference from the program. test/unit/tools/docs.test.ts fails if that is not up to date.
 import { writeFileSync } from 'node:fs';
 import { referencePages } from './pages.ts';
 

@@ -1,7 +1,7 @@
 // Prints the man pages of the Debian package as JSON, by their names. They are made from the declarations of the commands.
 import { loadDeclarations } from '../../src/cli/commands.ts';
 import { type Command, type Flag, flagsOf, usageOf } from '../../src/cli/common/flags.ts';
-import { programVersion } from '../../src/cli/common/process.ts';
+import { programVersion } from '../../src/cli/common/process/process.ts';
 
 /** A line that begins with a dot or a quote would be a request, and a plain hyphen cannot be pasted into a shell. */
 const escaped = (text: string): string =>

@@ -1,7 +1,7 @@
 // docs/reference/metrics.md. A process has some metrics only with Redis, certificates and so on, so they are read from the source code.
 import { readdirSync, readFileSync } from 'node:fs';
-import { hostMetrics } from '../../src/core/host-metrics.ts';
-import { promqlName } from '../../src/core/prometheus/names.ts';
+import { hostMetrics } from '../../src/core/data/model/host-metrics.ts';
+import { promqlName } from '../../src/core/data/prometheus/names.ts';
 import { commentsIn } from './comments.ts';
 import { code, page, prose, table } from './markdown.ts';
 
@@ -35,7 +35,7 @@ function ownMetrics(): { readonly process: string; readonly row: string[] }[] {
 }
 
 export function metricsPage(): string {
-  const comments = commentsIn('src/core/host-metrics.ts');
+  const comments = commentsIn('src/core/data/model/host-metrics.ts');
   const measured = Object.entries(hostMetrics).map(([metric, { unit, kind }]) => [
     `${code(metric)}<br>${code(promqlName({ metric, unit, kind }))}`,
     code(unit),
@@ -43,7 +43,7 @@ export function metricsPage(): string {
     prose(comments.get(`hostMetrics.${metric}`) ?? ''),
   ]);
   const own = ownMetrics();
-  return page('Metrics', 'src/core/host-metrics.ts and the metrics that src/actors declares', [
+  return page('Metrics', 'src/core/data/model/host-metrics.ts and the metrics that src/actors declares', [
     '## What an agent measures',
     "[The agent](../agent.md) explains how it gets these values. Names and units are those of OpenTelemetry's conventions and of its\n" +
       "Collector, where these have one. A metric without a unit is 1 or 0. Counters count from the host's boot. A value that cannot be read is\n" +

@@ -1,21 +1,21 @@
 // docs/reference/rules.md: the built-in rules that are about no service, and the built-in inhibitions.
 import { SERVICE_RULES } from '../../gen/services/rules.ts';
-import { BROKER_RULES } from '../../src/core/alerts/broker-rules.ts';
-import { builtInWords } from '../../src/core/alerts/built-in-words.ts';
-import { builtInRules } from '../../src/core/alerts/built-in.ts';
-import { HOST_RULES } from '../../src/core/alerts/host-rules.ts';
+import { BROKER_RULES } from '../../src/core/alerts/rules/broker-rules.ts';
+import { builtInWords } from '../../src/core/alerts/rules/built-in-words.ts';
+import { builtInRules } from '../../src/core/alerts/rules/built-in.ts';
+import { HOST_RULES } from '../../src/core/alerts/rules/host-rules.ts';
 import { BUILT_IN_ROWS } from '../../src/core/alerts/inhibitions/built-in.ts';
-import type { Rule } from '../../src/core/alerts/rule.ts';
-import { OF_CONTAINERS } from '../../src/core/alerts/things/containers.ts';
-import { OF_DISKS } from '../../src/core/alerts/things/disks.ts';
-import type { Entries } from '../../src/core/alerts/things/entry.ts';
-import { OF_LISTENERS } from '../../src/core/alerts/things/listeners.ts';
-import { OF_LOGS } from '../../src/core/alerts/things/logs.ts';
-import { OF_PROGRAMS } from '../../src/core/alerts/things/programs.ts';
-import { OF_SCRIPTS } from '../../src/core/alerts/things/scripts.ts';
-import { OF_SITES } from '../../src/core/alerts/things/sites.ts';
-import { OF_UNITS } from '../../src/core/alerts/things/units.ts';
-import { UPKEEP_RULES } from '../../src/core/upkeep/rules.ts';
+import type { Rule } from '../../src/core/alerts/rules/rule.ts';
+import { OF_CONTAINERS } from '../../src/core/alerts/rules/things/containers.ts';
+import { OF_DISKS } from '../../src/core/alerts/rules/things/disks.ts';
+import type { Entries } from '../../src/core/alerts/rules/things/entry.ts';
+import { OF_LISTENERS } from '../../src/core/alerts/rules/things/listeners.ts';
+import { OF_LOGS } from '../../src/core/alerts/rules/things/logs.ts';
+import { OF_PROGRAMS } from '../../src/core/alerts/rules/things/programs.ts';
+import { OF_SCRIPTS } from '../../src/core/alerts/rules/things/scripts.ts';
+import { OF_SITES } from '../../src/core/alerts/rules/things/sites.ts';
+import { OF_UNITS } from '../../src/core/alerts/rules/things/units.ts';
+import { UPKEEP_RULES } from '../../src/core/features/upkeep/rules.ts';
 import { code, page, prose, table } from './markdown.ts';
 
 const INTRODUCTION = `The rules in bold are critical. [Alerts](../alerts.md#built-in-rules) says how to change one. [The agent](../agent.md) and [Symptoms](../symptoms.md) say what is measured.

@@ -1,5 +1,5 @@
 // docs/reference/service-rules.md: each service, with its rules.
-import { builtInRules } from '../../src/core/alerts/built-in.ts';
+import { builtInRules } from '../../src/core/alerts/rules/built-in.ts';
 import { readServices, type Service } from '../services/read.ts';
 import type { ServiceRule } from '../services/rules.ts';
 import { code, page, prose, table } from './markdown.ts';

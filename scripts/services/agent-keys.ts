@@ -1,6 +1,6 @@
 // The keys of services/NAME.yaml that say how the agent finds and probes a server. The agent's table has them as they are written.
 import { z } from 'zod';
-import { describeError } from '../../src/core/errors.ts';
+import { describeError } from '../../src/core/base/errors.ts';
 
 const text = z.string().min(1);
 const port = z.int().min(1).max(65_535);

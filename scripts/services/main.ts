@@ -1,14 +1,14 @@
 // The step `services` of the set-up: writes the tables in gen/services from the files in services/. Each table is a module of its own, so a
 // process or a page loads only what it uses. Nothing that this script imports may import a table.
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { VedetteError } from '../../src/core/errors.ts';
-import type { MetricFacts, ServiceFacts } from '../../src/core/services/tables.ts';
+import { VedetteError } from '../../src/core/base/errors.ts';
+import type { MetricFacts, ServiceFacts } from '../../src/core/host/services/tables.ts';
 import { AGENT_KEYS } from './agent-keys.ts';
 import { readServices, type Service } from './read.ts';
 
 const FOLDER = 'gen/services';
-const TYPES = "import('../../src/core/services/tables.ts')";
-const ENTRIES = "import('../../src/core/alerts/things/entry.ts').Entries";
+const TYPES = "import('../../src/core/host/services/tables.ts')";
+const ENTRIES = "import('../../src/core/alerts/rules/things/entry.ts').Entries";
 
 const distinct = (words: readonly string[]): string[] => [...new Set(words)];
 const firstWord = (name: string): string => /^[a-z]+/.exec(name)?.[0] ?? name;

@@ -1,8 +1,8 @@
 // Completes the queries in a service's file.
 import { parser } from '@prometheus-io/lezer-promql';
-import { didYouMean } from '../../src/core/did-you-mean.ts';
-import { invalidArgument } from '../../src/core/errors.ts';
-import { parsePromql } from '../../src/core/promql/parse.ts';
+import { didYouMean } from '../../src/core/base/text/did-you-mean.ts';
+import { invalidArgument } from '../../src/core/base/errors.ts';
+import { parsePromql } from '../../src/core/data/promql/parse.ts';
 
 /** Two servers of one host never share a line. */
 const SERVER = 'job, server, port';

@@ -2,19 +2,19 @@
 //
 // Invariants
 //   1. No written query names a job, and each keeps the labels that tell two servers apart. So it works however the series were scraped.
-//   2. Each message names a label. That keeps the others, such as `job`, out of its text (src/core/alerts/text.ts).
-import { NO_MEANING } from '../../src/core/alerts/meaning.ts';
-import { matchersOf, metricsInQuery } from '../../src/core/alerts/parsed-query.ts';
-import { parseRule, type RuleJson } from '../../src/core/alerts/rule.ts';
-import { didYouMean } from '../../src/core/did-you-mean.ts';
-import { invalidArgument } from '../../src/core/errors.ts';
-import { parseSelector, splitSelectors } from '../../src/core/names.ts';
+//   2. Each message names a label. That keeps the others, such as `job`, out of its text (src/core/alerts/rules/text.ts).
+import { NO_MEANING } from '../../src/core/alerts/rules/meaning.ts';
+import { matchersOf, metricsInQuery } from '../../src/core/alerts/rules/parsed-query.ts';
+import { parseRule, type RuleJson } from '../../src/core/alerts/rules/rule.ts';
+import { didYouMean } from '../../src/core/base/text/did-you-mean.ts';
+import { invalidArgument } from '../../src/core/base/errors.ts';
+import { parseSelector, splitSelectors } from '../../src/core/data/model/names.ts';
 import { withPieces } from './queries.ts';
 import { type Example, OLDEST, type ServiceFile, type WrittenRule } from './schema.ts';
 
 export interface ServiceRule {
   readonly name: string;
-  /** An `Entry` of src/core/alerts/things/entry.ts. */
+  /** An `Entry` of src/core/alerts/rules/things/entry.ts. */
   readonly entry: RuleJson;
   /** The metrics of the service that it reads. */
   readonly metrics: readonly string[];

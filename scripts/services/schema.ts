@@ -1,7 +1,7 @@
 // The keys of services/NAME.yaml. CONTRIBUTING.md has the recipe.
 import { z } from 'zod';
-import { MEANS } from '../../src/core/alerts/meaning.ts';
-import { FEATURES } from '../../src/core/control/features.ts';
+import { MEANS } from '../../src/core/alerts/rules/meaning.ts';
+import { FEATURES } from '../../src/core/features/control/features.ts';
 import { AGENT_KEYS } from './agent-keys.ts';
 
 const text = z.string().trim().min(1);
@@ -19,7 +19,7 @@ const examples = z.preprocess((given) => [given].flat(), z.array(example).min(1)
 export const OLDEST = 'release-0.3';
 const RELEASES = [OLDEST, ...FEATURES.filter((name) => name.startsWith('release-'))];
 
-/** Most are the fields of any rule (src/core/alerts/rule.ts), or of its meaning (meaning.ts there). */
+/** Most are the fields of any rule (src/core/alerts/rules/rule.ts), or of its meaning (meaning.ts there). */
 const rule = z
   .strictObject({
     /** A set of fields in rules.ts. */

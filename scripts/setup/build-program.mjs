@@ -2,7 +2,7 @@
 // loads a few small files instead of a thousand modules, so it starts sooner and holds less code.
 //
 // Each `import()` begins a file of its own, so a process loads only what it uses, and no module twice. Functions keep their names, and
-// src/actors/stores/source-maps.ts reads the source maps when there is a stack trace to print.
+// src/actors/base/stores/source-maps.ts reads the source maps when there is a stack trace to print.
 //
 // Worker threads, the history process, benchmarks and the simulator run from dist/src.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -23,7 +23,7 @@ for (const folder of ['src', 'gen/services', 'scenarios/engine', 'bench']) compi
 const options = {
   ...BUNDLE_OPTIONS,
   // Tests and benchmarks change limits before the program starts.
-  input: { main: 'src/cli/main.ts', limits: 'src/core/limits.ts' },
+  input: { main: 'src/cli/main.ts', limits: 'src/core/base/limits.ts' },
   output: {
     dir,
     // CommonJS loads faster than modules, and an `import` of one of Node's own modules loads all of its optional parts.

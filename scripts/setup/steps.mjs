@@ -102,7 +102,7 @@ export const STEPS = {
       'CHANGELOG.md',
       'gen/services',
       'src/client',
-      'src/core/protocols/wire-reader.ts',
+      'src/core/data/protocols/wire-reader.ts',
       ...SHARED_WITH_PAGES,
     ],
     outputs: ['dist/web/index.html'],

@@ -1,8 +1,8 @@
 // Runs the benchmarks in bench/. Each is a separate program.
-import { didYouMean } from '../core/did-you-mean.ts';
-import { invalidArgument } from '../core/errors.ts';
+import { didYouMean } from '../core/base/text/did-you-mean.ts';
+import { invalidArgument } from '../core/base/errors.ts';
 import type { Command, Flags, Values } from './common/flags.ts';
-import { runProgram, SIMULATOR_V8 } from './common/programs.ts';
+import { runProgram, SIMULATOR_V8 } from './common/process/programs.ts';
 import { SUMMARIES } from './summaries.ts';
 
 /** The benchmark NAME is in bench/NAME.ts. It gets the common flags and its OWN_FLAGS. */

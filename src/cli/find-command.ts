@@ -1,6 +1,6 @@
 // Finds the command among the arguments, or says what the user may have meant.
-import { nearest } from '../core/did-you-mean.ts';
-import { invalidArgument, type VedetteError } from '../core/errors.ts';
+import { nearest } from '../core/base/text/did-you-mean.ts';
+import { invalidArgument, type VedetteError } from '../core/base/errors.ts';
 import { COMMAND_NAMES, loadCommand, loadCommands } from './commands.ts';
 import type { Command, Flags } from './common/flags.ts';
 import { subcommandsOf } from './common/usages.ts';

@@ -1,19 +1,19 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import type { Route } from '../actors/api/http-route.ts';
-import { drawInThread } from '../actors/inspector/draw-in-thread.ts';
-import type { Recording } from '../actors/inspector/recording.ts';
-import { decodeRecording } from '../actors/inspector/recording-file.ts';
-import { packageRoot } from '../actors/stores/package-root.ts';
-import { startHttpServer } from '../actors/transports/http-server.ts';
-import { openStaticFiles, type StaticFiles } from '../actors/transports/static-files.ts';
-import { describeFileError, invalidArgument, VedetteError } from '../core/errors.ts';
-import { parseAddress } from '../core/units.ts';
-import { checkExposure, insecureFlag } from './common/check-exposure.ts';
-import { checkFree } from './common/check-free.ts';
+import type { Route } from '../actors/base/api/http-route.ts';
+import { drawInThread } from '../actors/base/inspector/draw-in-thread.ts';
+import type { Recording } from '../actors/base/inspector/recording.ts';
+import { decodeRecording } from '../actors/base/inspector/recording-file.ts';
+import { packageRoot } from '../actors/base/stores/package-root.ts';
+import { startHttpServer } from '../actors/transports/http/http-server.ts';
+import { openStaticFiles, type StaticFiles } from '../actors/transports/http/static-files.ts';
+import { describeFileError, invalidArgument, VedetteError } from '../core/base/errors.ts';
+import { parseAddress } from '../core/base/text/units.ts';
+import { checkExposure, insecureFlag } from './common/process/check-exposure.ts';
+import { checkFree } from './common/process/check-free.ts';
 import type { Command, Values } from './common/flags.ts';
-import { announce, stopSignal } from './common/process.ts';
-import { dashboardRoute } from '../actors/api/route.ts';
+import { announce, stopSignal } from './common/process/process.ts';
+import { dashboardRoute } from '../actors/base/api/route.ts';
 import { SUMMARIES } from './summaries.ts';
 
 export const inspectCommand: Command = {

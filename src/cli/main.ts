@@ -2,8 +2,8 @@
 //
 // Exit codes: 0 success, 1 failure, 2 wrong usage, 3 an expectation of a scenario was not met
 import { type Command, parseFlags } from './common/flags.ts';
-import { setLogFormat } from './common/log.ts';
-import { fail, finish, prepareProcess, programVersion } from './common/process.ts';
+import { setLogFormat } from './common/process/log.ts';
+import { fail, finish, prepareProcess, programVersion } from './common/process/process.ts';
 import { findCommand } from './find-command.ts';
 import { helpOf, section } from './help.ts';
 import { COMMAND_GROUPS, SUMMARIES } from './summaries.ts';

@@ -5,17 +5,17 @@
 import { closeSync, existsSync, openSync, rmSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
-import { errorText } from '../actors/stores/error-text.ts';
-import { didYouMean } from '../core/did-you-mean.ts';
-import { describeFileError, invalidArgument, VedetteError } from '../core/errors.ts';
-import { printableLines } from '../core/printable.ts';
+import { errorText } from '../actors/base/stores/error-text.ts';
+import { didYouMean } from '../core/base/text/did-you-mean.ts';
+import { describeFileError, invalidArgument, VedetteError } from '../core/base/errors.ts';
+import { printableLines } from '../core/base/text/printable.ts';
 import { scenarioSchema } from '../../scenarios/engine/format/scenario.ts';
 import { type WorldBug, worldBugs } from '../../scenarios/engine/lives/planted.ts';
 import { runFiles } from '../../scenarios/engine/run-files.ts';
 import { fuzz } from '../../scenarios/engine/sim/fuzz/fuzz-command.ts';
 import { type PlantedBug, plantedBugs } from '../../scenarios/engine/sim/planted.ts';
-import { readRuleFiles } from './alerts/rule-files.ts';
-import { findFiles } from './common/find-files.ts';
+import { readRuleFiles } from './manage/alerts/rule-files.ts';
+import { findFiles } from './common/files/find-files.ts';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,

@@ -1,9 +1,9 @@
 // `vedette scenario` checks its flags and passes them to the simulator, a separate program (scenario-main.ts).
-import { nearest } from '../core/did-you-mean.ts';
-import { invalidArgument } from '../core/errors.ts';
-import { parseAddresses, parseCount } from '../core/units.ts';
+import { nearest } from '../core/base/text/did-you-mean.ts';
+import { invalidArgument } from '../core/base/errors.ts';
+import { parseAddresses, parseCount } from '../core/base/text/units.ts';
 import type { Command, Flags, Values } from './common/flags.ts';
-import { runProgram, SIMULATOR_V8 } from './common/programs.ts';
+import { runProgram, SIMULATOR_V8 } from './common/process/programs.ts';
 import { SUMMARIES } from './summaries.ts';
 
 const FUZZ: Flags = {

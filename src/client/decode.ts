@@ -1,8 +1,8 @@
 // Decodes data messages. A binary one is | n | subscription id (n bytes) | SubscribeResponse |, and its rows refer by id to a schema, the list
 // of their series, which may have come in an earlier message. The numbers of the fields are those of monitor.proto. Generated code for it
 // would be a tenth of the first page's script.
-import type { Json } from '../actors/api/table/json.ts';
-import { DELIMITED, MalformedMessage, VARINT, WireReader } from '../core/protocols/wire-reader.ts';
+import type { Json } from '../actors/base/api/table/json.ts';
+import { DELIMITED, MalformedMessage, VARINT, WireReader } from '../core/data/protocols/wire-reader.ts';
 import type { Repeats } from './repeats.ts';
 import type { Rows, Series, StreamEvent, Update } from './rows.ts';
 

@@ -1,5 +1,5 @@
 // The public names that both entries have beside `connect`.
-export type { Json } from '../actors/api/table/json.ts';
+export type { Json } from '../actors/base/api/table/json.ts';
 export { ApiError, isTransient } from './api-error.ts';
 export type { Client, ConnectOptions } from './client.ts';
 export type { Status } from './link.ts';

@@ -1,5 +1,5 @@
 // The common queries, with parameters as programs have them: lists, records and dates.
-import type { Json } from '../actors/api/table/json.ts';
+import type { Json } from '../actors/base/api/table/json.ts';
 import { ApiError } from './api-error.ts';
 import type { Cancellable, Request } from './request.ts';
 

@@ -1,5 +1,5 @@
-// Calls any route of the table (src/actors/api/table), with the types that the table gives it.
-import type { Answer, Body, Params, RouteAt, RouteEntry } from '../actors/api/table/json.ts';
+// Calls any route of the table (src/actors/base/api/table), with the types that the table gives it.
+import type { Answer, Body, Params, RouteAt, RouteEntry } from '../actors/base/api/table/json.ts';
 import { ApiError } from './api-error.ts';
 import type { HttpResponse, Platform } from './platform.ts';
 

@@ -1,7 +1,7 @@
 // Subscriptions as Observables. All of them share one link, which is open while there is one. On each new connection, they continue from
 // their last cursors, so no row is lost or repeated when the dashboard restarts, or the transport changes.
 import { BehaviorSubject, distinctUntilChanged, Observable, type Subscriber } from 'rxjs';
-import type { Json } from '../actors/api/table/json.ts';
+import type { Json } from '../actors/base/api/table/json.ts';
 import { ApiError, isRefusal, isTransient } from './api-error.ts';
 import { createDecoder, type Decode, decodeJson, type JsonData, splitMessage } from './decode.ts';
 import { type Link, type LinkPorts, openLink, type Status } from './link.ts';

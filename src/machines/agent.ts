@@ -23,7 +23,7 @@
 //   6. A broker that makes its agents take turns is behind, and a new session would add to its work. So the agent then waits longer.
 //   7. The agent keeps its place at a broker that has just returned. If it moved on, every broker would make a handshake with every agent.
 import { assign, setup } from 'xstate';
-import type { Millis } from '../core/ids.ts';
+import type { Millis } from '../core/base/ids.ts';
 
 export interface AgentInput {
   readonly connectTimeoutMs: Millis;

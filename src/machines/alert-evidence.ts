@@ -3,8 +3,8 @@
 //
 //   failing ──unknown──▶ unobserved, without a value ──▶ unconfirmed, until there is evidence for the value ──▶ normal, or failing
 import { assign, type SnapshotFrom, setup } from 'xstate';
-import type { Verdict } from '../core/alerts/verdict.ts';
-import type { Millis } from '../core/ids.ts';
+import type { Verdict } from '../core/alerts/judge/verdict.ts';
+import type { Millis } from '../core/base/ids.ts';
 
 export type EvidenceEvent = Verdict & { readonly at: Millis };
 export type EvidenceSnapshot = SnapshotFrom<typeof evidenceMachine>;

@@ -13,11 +13,11 @@
 // The control group keeps an acknowledgement until the alert ends or somebody undoes it. So an alert that comes back from
 // `recovering` or `silenced` is acknowledged again in the same evaluation, and so is one that a new leader takes over.
 //
-// The events are the verdicts of core/alerts/verdict.ts. While the verdict is `unknown`, the state does not change, and
+// The events are the verdicts of core/alerts/judge/verdict.ts. While the verdict is `unknown`, the state does not change, and
 // alert-evidence.ts says what the alert waits for.
 import { assign, type SnapshotFrom, setup } from 'xstate';
-import type { Standing, Verdict } from '../core/alerts/verdict.ts';
-import type { Millis } from '../core/ids.ts';
+import type { Standing, Verdict } from '../core/alerts/judge/verdict.ts';
+import type { Millis } from '../core/base/ids.ts';
 
 export type AlertPhase = Standing['phase'];
 export type AlertSnapshot = SnapshotFrom<typeof alertMachine>;

@@ -6,7 +6,7 @@
 //
 // Invariant: stopped and failed are final, and a broker that is stopping ignores a second `stop`.
 import { setup } from 'xstate';
-import type { Millis } from '../core/ids.ts';
+import type { Millis } from '../core/base/ids.ts';
 
 export type BrokerEvent = { readonly at: Millis } & (
   | { readonly type: 'ready' }

@@ -16,7 +16,7 @@
 //   4. A process that was crashed, halted or frozen on request is healed after `faultMs`, even if nobody asks for it. It is never left frozen:
 //      a frozen process cannot exit.
 import { assign, setup } from 'xstate';
-import type { Millis } from '../core/ids.ts';
+import type { Millis } from '../core/base/ids.ts';
 
 export interface ChildProcessInput {
   /** Once the process was ready for this long, its earlier deaths no longer delay a restart. */

@@ -8,8 +8,8 @@
 //   1. One question is asked at a time.
 //   2. The events are opened before the list that follows a gap, so no change falls between the two.
 import { assign, not, raise, setup, stateIn } from 'xstate';
-import type { Millis } from '../core/ids.ts';
-import { limits } from '../core/limits.ts';
+import type { Millis } from '../core/base/ids.ts';
+import { limits } from '../core/base/limits.ts';
 
 export interface ContainerEngineContext {
   readonly openedAt: Millis;

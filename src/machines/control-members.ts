@@ -16,8 +16,8 @@
 //   5. A leaving broker is forgotten (dropped from the list of brokers) once it is no member of the group and holds no replica of any shard.
 //   6. If possible, voters are spread over the zones of the brokers, so that the group survives the loss of a zone.
 //   7. The steps come to an end if nothing else changes.
-import type { BrokerId } from '../core/ids.ts';
-import { limits } from '../core/limits.ts';
+import type { BrokerId } from '../core/base/ids.ts';
+import { limits } from '../core/base/limits.ts';
 import { type Configuration, isMemberOf, type MembershipTarget } from './raft/membership.ts';
 
 export interface MembersSituation {

@@ -19,9 +19,9 @@
 //      forwarder is lost, these hosts have as long to report again as it would have waited for them. That ends when their samples say that
 //      they are down: the timer's event then has no `forwarderLostAt`.
 import { assign, setup } from 'xstate';
-import type { HostState } from '../core/frame.ts';
-import type { Millis } from '../core/ids.ts';
-import { limits } from '../core/limits.ts';
+import type { HostState } from '../core/data/model/frame.ts';
+import type { Millis } from '../core/base/ids.ts';
+import { limits } from '../core/base/limits.ts';
 
 /** The time that the brokers have lost by their own trouble. The totals only grow, so their differences give the loss in a period. */
 export interface LostTime {

@@ -5,7 +5,7 @@
 //   1. Only the busiest broker hands over a shard, and only if its load is much higher than the mean.
 //   2. After a move, the new leader is clearly less busy than the old one was. So under a constant load the moves come to an end.
 //   3. A shard returns to the broker that should lead it (its first one in the layout) only if that does not undo such a move.
-import type { BrokerId, ShardId } from '../core/ids.ts';
+import type { BrokerId, ShardId } from '../core/base/ids.ts';
 
 export interface LeadLoads {
   readonly self: BrokerId;

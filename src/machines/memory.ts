@@ -4,7 +4,7 @@
 //
 // Invariant: the chart returns to a better state only when the free memory is well above the limit, so it does not flip back and forth.
 import { setup } from 'xstate';
-import type { Millis } from '../core/ids.ts';
+import type { Millis } from '../core/base/ids.ts';
 
 export interface MemoryInput {
   /** With less free memory than this, the state is `tight`. */

@@ -7,7 +7,7 @@
 //   1. The process can be killed at any time, so it is never asked to exit.
 //   2. While resting, calls fail at once.
 import { assign, setup } from 'xstate';
-import type { Millis } from '../core/ids.ts';
+import type { Millis } from '../core/base/ids.ts';
 
 export interface OnDemandProcessContext {
   /** The process ends when it has been idle for this time. */

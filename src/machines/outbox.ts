@@ -8,8 +8,8 @@
 //   1. Nothing more is planned until what has arrived is recorded.
 //   2. A message that fails keeps no other one waiting. It may have an address of its own, such as a channel.
 import { assign, setup } from 'xstate';
-import type { Millis } from '../core/ids.ts';
-import { limits } from '../core/limits.ts';
+import type { Millis } from '../core/base/ids.ts';
+import { limits } from '../core/base/limits.ts';
 
 export interface OutboxContext {
   /** The keys of the messages to send. The first one is on its way. */

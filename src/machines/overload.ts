@@ -9,8 +9,8 @@
 //   1. One or two pauses, however long, are no overload.
 //   2. The work of starting is no overload, unless the waits go on afterwards.
 import { assign, setup } from 'xstate';
-import type { Millis } from '../core/ids.ts';
-import { limits } from '../core/limits.ts';
+import type { Millis } from '../core/base/ids.ts';
+import { limits } from '../core/base/limits.ts';
 
 export interface OverloadInput {
   readonly startedAt: Millis;

@@ -6,8 +6,8 @@
 //   1. The pace changes again only when every agent has sent at the present one.
 //   2. The last step is one batch a second, still in turns. So the broker opens only if it bears what the agents will send then.
 import { assign, setup } from 'xstate';
-import type { Millis } from '../core/ids.ts';
-import { limits } from '../core/limits.ts';
+import type { Millis } from '../core/base/ids.ts';
+import { limits } from '../core/base/limits.ts';
 
 export interface PaceContext {
   /** The mean time between two batches of an agent; 0 while agents send at will. */

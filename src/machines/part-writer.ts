@@ -4,7 +4,7 @@
 //
 // Invariant: the write of a part is retried until it succeeds. Meanwhile the part's entries stay in the log.
 import { assign, setup } from 'xstate';
-import type { Millis } from '../core/ids.ts';
+import type { Millis } from '../core/base/ids.ts';
 
 export interface PartWriterContext {
   /** The number of complete parts that are not written yet. */

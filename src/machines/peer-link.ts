@@ -9,11 +9,11 @@
 //
 // Invariants
 //   1. The chart tells Raft groups only that a stream has opened or ended. Silence can also mean that one of the two processes is paused.
-//      actors/peers/broker-heartbeats.ts handles silence.
+//      actors/cluster/peers/broker-heartbeats.ts handles silence.
 //   2. Without a stream, the link retries for ever, with a growing backoff. The backoff is reset after the link was up for a while.
 //   3. There is one attempt at a time: the next one is scheduled when the previous one has failed.
 import { assign, setup } from 'xstate';
-import type { Millis } from '../core/ids.ts';
+import type { Millis } from '../core/base/ids.ts';
 
 export interface PeerLinkInput {
   /** True: this broker opens the stream. False: it knocks, and waits for the other one to do so. */

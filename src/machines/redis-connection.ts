@@ -14,7 +14,7 @@
 //   1. There is at most one connection. A new one replaces the old one, and there is none in `backoff` and `closed`.
 //   2. No state waits forever: unless it was closed, the connection recovers soon after Redis does.
 import { assign, setup } from 'xstate';
-import type { Millis } from '../core/ids.ts';
+import type { Millis } from '../core/base/ids.ts';
 
 export interface RedisConnectionInput {
   /** True if another server takes over when the primary fails, that is, with Sentinels or a Cluster. */

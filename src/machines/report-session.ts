@@ -9,7 +9,7 @@
 //   2. Batches that arrived before the agent closed its side are acknowledged before the session ends.
 //   3. While congested, the broker does not read the stream. Flow control then slows down the agent, and memory stays bounded.
 import { setup } from 'xstate';
-import type { Millis } from '../core/ids.ts';
+import type { Millis } from '../core/base/ids.ts';
 
 export interface ReportSessionContext {
   readonly helloTimeoutMs: Millis;

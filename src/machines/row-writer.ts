@@ -13,7 +13,7 @@
 //      so it keeps the batch that failed.
 //   2. At most one batch is written at a time. Later rows wait in the log.
 import { assign, setup } from 'xstate';
-import type { Millis } from '../core/ids.ts';
+import type { Millis } from '../core/base/ids.ts';
 
 export interface RowWriterContext {
   /** Consecutive failures and refusals. */

@@ -8,8 +8,8 @@
 //   1. `watch` never goes back. A service that is forgotten gets a new chart.
 //   2. Each refused login is a line in the server's log, and may count towards a ban. So its pauses grow.
 import { assign, setup } from 'xstate';
-import type { Millis } from '../core/ids.ts';
-import { limits } from '../core/limits.ts';
+import type { Millis } from '../core/base/ids.ts';
+import { limits } from '../core/base/limits.ts';
 
 /** The reason why the figures of a service could not be read. */
 export interface ReadFailure {

@@ -15,7 +15,7 @@
 //   5. Only brokers that can be reached now are added. If a wanted broker is down, the move waits for it.
 //   6. A voter that can be reached is removed only when all reachable wanted voters have the shard's history: it may have the only copy.
 //   7. The steps come to an end if nothing else changes.
-import type { BrokerId } from '../core/ids.ts';
+import type { BrokerId } from '../core/base/ids.ts';
 import type { Configuration, MembershipTarget } from './raft/membership.ts';
 
 export interface ShardSituation {

@@ -17,7 +17,7 @@
 //      complete from the first message.
 //   3. It is live only if every part has a feed, all committed rows are delivered, and the subscriber has room.
 import { assign, setup } from 'xstate';
-import type { Millis } from '../core/ids.ts';
+import type { Millis } from '../core/base/ids.ts';
 
 export interface SubscriptionInput {
   /** Deliver only the newest row of each host if the subscriber is too slow (`latest`), instead of all rows (`every`). */

@@ -7,8 +7,8 @@
 //   1. Small jobs neither start the threads nor keep them, so they send no `needed`.
 //   2. Only a failure or `close` ends the threads while a job runs.
 import { setup } from 'xstate';
-import type { Millis } from '../core/ids.ts';
-import { limits } from '../core/limits.ts';
+import type { Millis } from '../core/base/ids.ts';
+import { limits } from '../core/base/limits.ts';
 
 export interface ThreadPoolEvent {
   /** `needed`: a large job has come. `quiet`: all jobs have finished. */

@@ -16,7 +16,7 @@
 //   3. If a broker does not answer in time, the dashboard tries the next one. The broker may be paused, and the browser should not wait.
 //   4. When the browser changes its request, the current stream ends and a new one starts. In `waiting`, the next attempt uses the new request.
 import { assign, setup } from 'xstate';
-import type { Millis } from '../core/ids.ts';
+import type { Millis } from '../core/base/ids.ts';
 
 export type ViewerEvent = { readonly at: Millis } & (
   | { readonly type: 'upstream.lost' }

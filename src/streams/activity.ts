@@ -1,5 +1,5 @@
-// Names the work that the thread is doing, so that a pause can be explained (cli/common/watch-pauses.ts). Without a watcher, a name has no effect.
-import type { Activity } from '../core/pauses.ts';
+// Names the work that the thread is doing, so that a pause can be explained (cli/run/broker/watch-pauses.ts). Without a watcher, a name has no effect.
+import type { Activity } from '../core/data/cluster/pauses.ts';
 
 let current: Activity = 'other';
 let watcher: ((next: Activity) => void) | null = null;

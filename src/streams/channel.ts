@@ -58,7 +58,7 @@ export function consume<Message>(
     error = rethrow,
     complete = nothing,
   } = typeof consumer === 'function' ? { next: consumer } : consumer;
-  // RxJS 7 guards every observer except an instance of Subscriber. test/unit/channel.test.ts fails if a later version changes that.
+  // RxJS 7 guards every observer except an instance of Subscriber. test/unit/streams/channel.test.ts fails if a later version changes that.
   return source.subscribe(new Subscriber<Message>({ next, error, complete }));
 }
 

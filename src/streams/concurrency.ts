@@ -1,5 +1,5 @@
 // Limits the number of calls that run at the same time.
-import { VedetteError } from '../core/errors.ts';
+import { VedetteError } from '../core/base/errors.ts';
 import { whenAborted } from './run-work.ts';
 
 /** Calls `run` for all items, in order, with at most `limit` calls at the same time. If one fails, it rejects at once, but the others go on. */

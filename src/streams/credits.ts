@@ -1,6 +1,6 @@
 // Credit-based flow control: a producer may send as many messages as its consumer has granted, so the consumer is never overrun and
 // no unbounded buffer builds up between them.
-import { assert } from '../core/assert.ts';
+import { assert } from '../core/base/assert.ts';
 
 export interface Credits {
   /** Takes `count` credits, or none and returns false. */

@@ -1,13 +1,13 @@
 // The messages between brokers. The gRPC transport encodes them as proto/vedette/v1/peer.proto; in memory and in the simulator they are
 // passed as objects, so a receiver must not change them.
-import type { ErrorCode } from '../core/errors.ts';
-import type { BrokerId, ClusterId, GroupId, HostId, LogIndex, Millis, ShardId, Term } from '../core/ids.ts';
-import type { ControlResult } from '../core/control/control-sessions.ts';
-import type { BrokerFeatures } from '../core/control/features.ts';
-import type { AgentAddress } from '../core/frame.ts';
-import type { HistoryGaps } from '../core/history/gaps.ts';
-import type { Outcome } from '../core/outcome.ts';
-import type { HostService, PortUnits } from '../core/services/host-service.ts';
+import type { ErrorCode } from '../core/base/errors.ts';
+import type { BrokerId, ClusterId, GroupId, HostId, LogIndex, Millis, ShardId, Term } from '../core/base/ids.ts';
+import type { ControlResult } from '../core/features/control/control-sessions.ts';
+import type { BrokerFeatures } from '../core/features/control/features.ts';
+import type { AgentAddress } from '../core/data/model/frame.ts';
+import type { HistoryGaps } from '../core/data/history/gaps.ts';
+import type { Outcome } from '../core/data/cluster/outcome.ts';
+import type { HostService, PortUnits } from '../core/data/model/host-service.ts';
 import type { PlacedConfiguration } from '../machines/raft/membership.ts';
 import type { RaftMessage } from '../machines/raft/messages.ts';
 
@@ -150,7 +150,7 @@ export interface LedGroup {
   readonly group: GroupId;
   readonly term: Term;
 }
-/** One heartbeat for all groups that two brokers have in common (actors/peers/broker-heartbeats.ts). */
+/** One heartbeat for all groups that two brokers have in common (actors/cluster/peers/broker-heartbeats.ts). */
 export interface BrokerHeartbeat {
   readonly kind: 'brokerHeartbeat';
   /** A random id of the sending process. */
@@ -198,7 +198,7 @@ export interface SessionCount {
 
 /** A request to another broker, usually the leader of a group. */
 export type RpcRequest =
-  /** `proposal`: an encoded ShardProposal (actors/shard/row-proposal.ts). */
+  /** `proposal`: an encoded ShardProposal (actors/cluster/shard/row-proposal.ts). */
   | { readonly what: 'rows'; readonly shard: ShardId; readonly proposal: Uint8Array }
   /** `entry`: an encoded ControlEntry. */
   | { readonly what: 'propose'; readonly entry: Uint8Array }

@@ -8,8 +8,8 @@
 //      the inboxes error are lost.
 //   3. After its inbox has ended, an end receives nothing more, and what it sends is dropped.
 import { Subject } from 'rxjs';
-import { unavailable, type VedetteError } from '../core/errors.ts';
-import type { Clock } from './clock.ts';
+import { unavailable, type VedetteError } from '../core/base/errors.ts';
+import type { Clock } from './time/clock.ts';
 import type { Wire } from './wire.ts';
 
 export interface MemoryWirePair<A, B = A> {

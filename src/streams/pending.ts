@@ -1,7 +1,7 @@
 // Requests that wait for their outcome. Each gets exactly one; it is `unknown` after a timeout.
-import type { Millis } from '../core/ids.ts';
-import type { Outcome } from '../core/outcome.ts';
-import type { Clock } from './clock.ts';
+import type { Millis } from '../core/base/ids.ts';
+import type { Outcome } from '../core/data/cluster/outcome.ts';
+import type { Clock } from './time/clock.ts';
 
 /** Sets the outcome. Later calls are ignored. */
 export type Settle<T> = (outcome: Outcome<T>) => void;

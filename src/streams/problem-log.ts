@@ -1,6 +1,6 @@
 // Logs the problems of something that is tried again and again, without a line for each attempt.
-import type { Millis } from '../../core/ids.ts';
-import type { Clock } from '../../streams/clock.ts';
+import type { Millis } from '../core/base/ids.ts';
+import type { Clock } from './time/clock.ts';
 
 /** The text of a problem may change at every attempt, because it has a count or a value. */
 const SILENCE_MS: Millis = 10 * 60_000;

@@ -1,5 +1,5 @@
 // Random numbers from a seed. All code uses these, so that a run can be repeated.
-import { assert } from '../core/assert.ts';
+import { assert } from '../core/base/assert.ts';
 
 export interface Random {
   /** A number in [0, 1). */

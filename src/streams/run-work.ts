@@ -1,4 +1,4 @@
-// Runs work (core/work.ts) beside everything else that a process does, and stops it when nobody waits for it any more.
+// Runs work (core/base/work.ts) beside everything else that a process does, and stops it when nobody waits for it any more.
 //
 //   turn of the event loop:  | I/O, timers | work A, 5 ms | I/O, timers | work B, 5 ms | I/O, timers | work A …
 //
@@ -7,13 +7,13 @@
 //   2. Work that ends within its first slice does not wait behind long work. But many such pieces, like the queries of a round of rules,
 //      follow each other without a turn of the event loop. So new work waits for the next turn once this one has become long.
 //   3. Work gets more time only while turns stay long. After a burst of rows, their acknowledgements need several short turns.
-import { cached } from '../core/cached.ts';
-import { VedetteError } from '../core/errors.ts';
-import type { Millis } from '../core/ids.ts';
-import { limits } from '../core/limits.ts';
-import { SLICE, type Work } from '../core/work.ts';
+import { cached } from '../core/base/cached.ts';
+import { VedetteError } from '../core/base/errors.ts';
+import type { Millis } from '../core/base/ids.ts';
+import { limits } from '../core/base/limits.ts';
+import { SLICE, type Work } from '../core/base/work.ts';
 import { currentActivity, doing } from './activity.ts';
-import type { Clock } from './clock.ts';
+import type { Clock } from './time/clock.ts';
 
 type TurnClock = Pick<Clock, 'monotonic' | 'defer'>;
 

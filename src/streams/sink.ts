@@ -1,6 +1,6 @@
 // The two ends of a one-way stream with backpressure.
 import type { Observable } from 'rxjs';
-import type { VedetteError } from '../core/errors.ts';
+import type { VedetteError } from '../core/base/errors.ts';
 
 /** The producer's end. */
 export interface Sink<T> {

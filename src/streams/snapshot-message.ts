@@ -1,6 +1,6 @@
 // The messages that transfer a snapshot. The gRPC transport encodes them as proto/vedette/v1/snapshot.proto; in memory and in the
 // simulator they are passed as objects.
-import type { BrokerId, Term } from '../core/ids.ts';
+import type { BrokerId, Term } from '../core/base/ids.ts';
 
 /** The sender's first message. */
 export interface SnapshotOffer {

@@ -6,7 +6,7 @@
 //   2. A part that throws does not keep the others running. The first error is thrown when all have stopped.
 //   3. A part that is added after the stop is stopped at once.
 import type { Unsubscribable } from 'rxjs';
-import type { Timer } from './clock.ts';
+import type { Timer } from './time/clock.ts';
 
 /** Null is a part that the settings leave out. */
 export type Stoppable = { stop(): void } | Timer | Unsubscribable | null;

@@ -1,7 +1,7 @@
 // Keeps callers without a token from filling the log. They can vary their messages, so the log's own check for repetitions is not enough.
-import { limits } from '../core/limits.ts';
-import { MINUTE_MS } from '../core/units.ts';
-import type { Clock } from './clock.ts';
+import { limits } from '../core/base/limits.ts';
+import { MINUTE_MS } from '../core/base/text/units.ts';
+import type { Clock } from './time/clock.ts';
 
 type Warn = (message: string) => void;
 

@@ -10,7 +10,7 @@ import { text } from 'node:stream/consumers';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Json } from '../../src/actors/api/table/json.ts';
+import type { Json } from '../../src/actors/base/api/table/json.ts';
 import { expectAccessible } from '../support/accessible.ts';
 import { launchBrowser, watchProblems } from '../support/browser.ts';
 import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';

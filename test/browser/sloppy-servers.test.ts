@@ -7,7 +7,7 @@ import type { Socket } from 'node:net';
 import { brotliCompressSync, constants, deflateRawSync, deflateSync, gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import { createNodeProbe } from '../../src/actors/transports/probes/node-probe.ts';
-import { parseCheck, type ServiceCheck } from '../../src/core/checks/check.ts';
+import { parseCheck, type ServiceCheck } from '../../src/core/features/checks/check.ts';
 import { launchBrowser } from '../support/browser.ts';
 import { startTalking } from '../support/probe-servers.ts';
 

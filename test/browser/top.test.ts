@@ -11,7 +11,7 @@ import type { Browser, Page } from 'playwright-core';
 import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { prometheus } from '../../src/core/proto.ts';
+import { prometheus } from '../../src/core/data/proto/proto.ts';
 import { launchBrowser, query, titleOf, watchProblems } from '../support/browser.ts';
 import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
 import { until } from '../support/until.ts';

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
+import type { BrokerId } from '../../src/core/base/ids.ts';
 import { allReady } from '../support/scenes.ts';
 import { HERE, RELEASES } from './program.ts';
 import { diskWith } from './stored/firing-hosts.ts';

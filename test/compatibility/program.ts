@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { packageRoot } from '../../src/actors/stores/package-root.ts';
+import { packageRoot } from '../../src/actors/base/stores/package-root.ts';
 import { until } from '../support/until.ts';
 
 export const HERE = fileURLToPath(new URL('test/compatibility/', packageRoot));

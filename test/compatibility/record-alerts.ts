@@ -4,7 +4,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import type { BrokerId } from '../../src/core/ids.ts';
+import type { BrokerId } from '../../src/core/base/ids.ts';
 import { HERE } from './program.ts';
 import { filesOn, type FiringState, importFrom, listed, START_MS, startHost } from './stored/firing-hosts.ts';
 

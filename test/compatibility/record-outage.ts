@@ -4,7 +4,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import type { BrokerId } from '../../src/core/ids.ts';
+import type { BrokerId } from '../../src/core/base/ids.ts';
 import { allReady } from '../support/scenes.ts';
 import { releaseIn } from './program.ts';
 import { filesOn, importFrom, START_MS } from './stored/firing-hosts.ts';
@@ -12,9 +12,9 @@ import { alertsIn, ask, noteIn, type Outage, SITES, startScraping } from './stor
 
 const { checkout, folder } = releaseIn(process.argv[2]);
 type Worlds = typeof import('../../scenarios/engine/world/create-world.ts');
-type RuleFiles = typeof import('../../src/cli/alerts/rule-file.ts');
+type RuleFiles = typeof import('../../src/cli/manage/alerts/rule-file.ts');
 const { createWorld } = await importFrom<Worlds>(checkout, 'scenarios/engine/world/create-world.ts');
-const { parseRuleFile } = await importFrom<RuleFiles>(checkout, 'src/cli/alerts/rule-file.ts');
+const { parseRuleFile } = await importFrom<RuleFiles>(checkout, 'src/cli/manage/alerts/rule-file.ts');
 
 const RULES = {
   'redis-connections-full': { threshold: 0.5 },

@@ -7,10 +7,10 @@ import * as assert from 'uvu/assert';
 import { startSeaweed } from '../../bench/support/seaweed.ts';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { openBucket } from '../../src/actors/transports/s3/bucket.ts';
-import { accessOf } from '../../src/cli/backup/bucket/access.ts';
+import { accessOf } from '../../src/cli/manage/backup/bucket/access.ts';
 import { forEachConcurrently } from '../../src/streams/concurrency.ts';
 import { createRandom } from '../../src/streams/random.ts';
-import { createRealClock } from '../../src/streams/real-clock.ts';
+import { createRealClock } from '../../src/streams/time/real-clock.ts';
 import { failureOf, keysIn, memoryBucket } from '../support/memory-bucket.ts';
 import { tempDirectory } from '../support/temp.ts';
 

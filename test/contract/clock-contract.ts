@@ -1,7 +1,7 @@
-// Tests that every Clock must pass (src/streams/clock.ts).
+// Tests that every Clock must pass (src/streams/time/clock.ts).
 import { suite, type Test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Clock, Timer } from '../../src/streams/clock.ts';
+import type { Clock, Timer } from '../../src/streams/time/clock.ts';
 
 export interface ClockUnderTest {
   readonly clock: Clock;

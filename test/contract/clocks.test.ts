@@ -1,9 +1,9 @@
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { createClockView } from '../../src/streams/clock-view.ts';
-import { createRealClock } from '../../src/streams/real-clock.ts';
-import { alignedDelay } from '../../src/streams/repeat.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { createClockView } from '../../src/streams/time/clock-view.ts';
+import { createRealClock } from '../../src/streams/time/real-clock.ts';
+import { alignedDelay } from '../../src/streams/time/repeat.ts';
+import { createVirtualClock } from '../../src/streams/time/virtual-clock.ts';
 import { until } from '../support/until.ts';
 import { clockContract } from './clock-contract.ts';
 

@@ -3,9 +3,9 @@ import { strict as assert } from 'node:assert';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { test } from 'uvu';
-import { findPaths } from '../../src/actors/agent/scrape/load-config.ts';
+import { findPaths } from '../../src/actors/agent/watch/scrape/load-config.ts';
 import { nodeConfigFiles } from '../../src/actors/transports/scrape-world.ts';
-import { describeError } from '../../src/core/errors.ts';
+import { describeError } from '../../src/core/base/errors.ts';
 import { memoryConfigFiles } from '../support/config-files.ts';
 import { tempDirectory } from '../support/temp.ts';
 

@@ -1,7 +1,7 @@
 // Tests that every Disk must pass.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type DiskFile, isNoSpace } from '../../src/actors/stores/disk.ts';
+import { type DiskFile, isNoSpace } from '../../src/actors/base/stores/disk/disk.ts';
 
 export interface DiskUnderTest {
   /** A new, empty file. */

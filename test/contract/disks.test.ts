@@ -1,8 +1,8 @@
 import { join } from 'node:path';
-import { nativeWriteDurably } from '../../src/actors/stores/native-functions.ts';
-import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
+import { nativeWriteDurably } from '../../src/actors/base/stores/native-functions.ts';
+import { createNodeDisk } from '../../src/actors/base/stores/disk/node-disk.ts';
 import { createRandom } from '../../src/streams/random.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { createVirtualClock } from '../../src/streams/time/virtual-clock.ts';
 import { createLatency } from '../../scenarios/engine/sim/storage/latency.ts';
 import { createSimDisk } from '../../scenarios/engine/sim/storage/sim-disk.ts';
 import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';

@@ -1,19 +1,19 @@
-// Tests that every HistoryStore must pass (src/actors/history/history-store.ts).
+// Tests that every HistoryStore must pass (src/actors/storage/history/history-store.ts).
 import { suite, type Test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { HistoryReduce, HistorySamples, HistoryStore } from '../../src/actors/history/history-store.ts';
-import { parseFunction } from '../../src/core/compute/functions.ts';
-import { merge } from '../../src/core/compute/partial.ts';
-import type { ReduceRequest } from '../../src/core/compute/request.ts';
-import type { HostRows, SeriesDefinition } from '../../src/core/frame.ts';
-import type { HostEntry } from '../../src/core/history/host-entries.ts';
-import { type Detail, minutesAt } from '../../src/core/history/detail.ts';
-import { identityOf, selectSeries } from '../../src/core/prometheus/selector.ts';
-import type { Matcher } from '../../src/core/promql/syntax.ts';
-import { overlaid } from '../../src/core/series/sorted-samples.ts';
-import { STALE } from '../../src/core/series/sample-record.ts';
-import type { HostId } from '../../src/core/ids.ts';
-import { finish } from '../../src/core/work.ts';
+import type { HistoryReduce, HistorySamples, HistoryStore } from '../../src/actors/storage/history/history-store.ts';
+import { parseFunction } from '../../src/core/data/compute/functions.ts';
+import { merge } from '../../src/core/data/compute/partial.ts';
+import type { ReduceRequest } from '../../src/core/data/compute/request.ts';
+import type { HostRows, SeriesDefinition } from '../../src/core/data/model/frame.ts';
+import type { HostEntry } from '../../src/core/data/history/host-entries.ts';
+import { type Detail, minutesAt } from '../../src/core/data/history/detail.ts';
+import { identityOf, selectSeries } from '../../src/core/data/prometheus/selector.ts';
+import type { Matcher } from '../../src/core/data/promql/syntax.ts';
+import { overlaid } from '../../src/core/data/series/sorted-samples.ts';
+import { STALE } from '../../src/core/data/series/sample-record.ts';
+import type { HostId } from '../../src/core/base/ids.ts';
+import { finish } from '../../src/core/base/work.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { bruteForce, type Sample } from '../support/brute-force.ts';
 import { hostRows, sampleRecord, valuesOf } from '../support/rows.ts';

@@ -1,16 +1,16 @@
 // level: slow
 // watchdog: 120s
 import { createHistoryDisk, createMemoryHistory, FOR_EVER } from '../../scenarios/engine/world/memory-history.ts';
-import { blockTools } from '../../src/actors/history/blocks/node-tools.ts';
-import { createHistoryStore } from '../../src/actors/history/create-history-store.ts';
-import { createEngineClient } from '../../src/actors/history/engine-client.ts';
-import type { HistoryStore } from '../../src/actors/history/history-store.ts';
-import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
-import { engineProcesses } from '../../src/actors/transports/engine-processes.ts';
-import { limits } from '../../src/core/limits.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
+import { blockTools } from '../../src/actors/storage/history/blocks/node-tools.ts';
+import { createHistoryStore } from '../../src/actors/storage/history/create-history-store.ts';
+import { createEngineClient } from '../../src/actors/storage/history/engine/engine-client.ts';
+import type { HistoryStore } from '../../src/actors/storage/history/history-store.ts';
+import { createNodeDisk } from '../../src/actors/base/stores/disk/node-disk.ts';
+import { engineProcesses } from '../../src/actors/transports/host/engine-processes.ts';
+import { limits } from '../../src/core/base/limits.ts';
+import { createInspector } from '../../src/streams/charts/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
-import { createRealClock } from '../../src/streams/real-clock.ts';
+import { createRealClock } from '../../src/streams/time/real-clock.ts';
 import { openBlockWriter, writingParquet } from '../support/old-parquet.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { historyContract, type HistoryUnderTest } from './history-contract.ts';

@@ -1,6 +1,6 @@
 import { createMemoryWirePair } from '../../src/streams/memory-wire.ts';
-import { createRealClock } from '../../src/streams/real-clock.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { createRealClock } from '../../src/streams/time/real-clock.ts';
+import { createVirtualClock } from '../../src/streams/time/virtual-clock.ts';
 import { until } from '../support/until.ts';
 import { wireContract } from './wire-contract.ts';
 

@@ -3,9 +3,9 @@ import { strict as assert } from 'node:assert';
 import { suite } from 'uvu';
 import { createMemoryProbe, type MemoryService } from '../../scenarios/engine/world/memory-probes.ts';
 import { createNodeProbe } from '../../src/actors/transports/probes/node-probe.ts';
-import { parseCheck, type ServiceCheck } from '../../src/core/checks/check.ts';
-import type { Probe } from '../../src/core/checks/probe.ts';
-import { createRealClock } from '../../src/streams/real-clock.ts';
+import { parseCheck, type ServiceCheck } from '../../src/core/features/checks/check.ts';
+import type { Probe } from '../../src/core/features/checks/probe.ts';
+import { createRealClock } from '../../src/streams/time/real-clock.ts';
 import { closedPort, inDays, issue, startSecureSite, startSite } from '../support/probe-servers.ts';
 
 type Scheme = 'http' | 'https' | 'tcp' | 'tls';

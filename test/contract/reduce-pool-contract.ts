@@ -1,15 +1,15 @@
 // Tests that every ReducePool must pass.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { ReducePool } from '../../src/actors/compute/reduce-pool.ts';
-import { createReader } from '../../src/actors/reader/create-reader.ts';
-import { createHotWindow } from '../../src/actors/shard/window/hot-window.ts';
-import { createWindowBudget } from '../../src/actors/shard/window/window-budget.ts';
-import { parseFunction } from '../../src/core/compute/functions.ts';
-import type { Job } from '../../src/core/compute/job.ts';
-import { merge } from '../../src/core/compute/partial.ts';
-import type { HostId } from '../../src/core/ids.ts';
-import { finish } from '../../src/core/work.ts';
+import type { ReducePool } from '../../src/actors/query/pool/reduce-pool.ts';
+import { createReader } from '../../src/actors/query/reader/create-reader.ts';
+import { createHotWindow } from '../../src/actors/cluster/shard/window/hot-window.ts';
+import { createWindowBudget } from '../../src/actors/cluster/shard/window/window-budget.ts';
+import { parseFunction } from '../../src/core/data/compute/functions.ts';
+import type { Job } from '../../src/core/data/compute/job.ts';
+import { merge } from '../../src/core/data/compute/partial.ts';
+import type { HostId } from '../../src/core/base/ids.ts';
+import { finish } from '../../src/core/base/work.ts';
 import { series } from '../support/fake-shard.ts';
 import { THROWS } from '../support/reduce-worker.ts';
 import { emptyStore, hostRows } from '../support/rows.ts';

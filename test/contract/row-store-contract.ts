@@ -9,10 +9,10 @@ import type {
   RowPosition,
   RowStore,
   RowOfSecond,
-} from '../../src/actors/redis/row-store.ts';
-import type { ResultCache } from '../../src/actors/redis/result-cache.ts';
+} from '../../src/actors/storage/redis/row-store.ts';
+import type { ResultCache } from '../../src/actors/storage/redis/result-cache.ts';
 import { until } from '../support/until.ts';
-import type { ClusterId, HostId } from '../../src/core/ids.ts';
+import type { ClusterId, HostId } from '../../src/core/base/ids.ts';
 
 export interface RowStoreUnderTest {
   readonly store: RowStore;

@@ -1,7 +1,7 @@
 // level: full
 // The twin in memory, and a real Redis if one is installed. test/redis/row-stores.test.ts always has real ones.
 import { spawnSync } from 'node:child_process';
-import { createRealClock } from '../../src/streams/real-clock.ts';
+import { createRealClock } from '../../src/streams/time/real-clock.ts';
 import { createMemoryRowStore } from '../../scenarios/engine/world/memory-row-store.ts';
 import { REDIS_SERVER, startRedis } from '../../scenarios/engine/live/redis-server.ts';
 import { storeOver } from '../support/redis-stores.ts';

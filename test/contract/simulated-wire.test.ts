@@ -5,7 +5,7 @@ import { plainLink } from '../../scenarios/engine/sim/schedule.ts';
 import type { NetworkOptions } from '../../scenarios/engine/sim/options.ts';
 import { createSimulatedWirePair } from '../../scenarios/engine/sim/simulated-wire.ts';
 import { createRandom } from '../../src/streams/random.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { createVirtualClock } from '../../src/streams/time/virtual-clock.ts';
 import { wireContract } from './wire-contract.ts';
 
 const reliable: NetworkOptions = {

@@ -1,7 +1,7 @@
 // Tests that every Wire must pass (src/streams/wire.ts).
 import { suite, type Test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { VedetteError } from '../../src/core/errors.ts';
+import { VedetteError } from '../../src/core/base/errors.ts';
 import type { Wire } from '../../src/streams/wire.ts';
 
 /** The two ends of a wire. */

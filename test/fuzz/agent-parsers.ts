@@ -1,8 +1,8 @@
 // Parsers of what other programs of a host have written: the journal, and the configurations of web servers.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { followWebServers } from '../../src/actors/agent/certificates/web-servers.ts';
-import { parseEntries } from '../../src/actors/agent/log-counts/follow-journal.ts';
+import { followWebServers } from '../../src/actors/agent/watch/certificates/web-servers.ts';
+import { parseEntries } from '../../src/actors/agent/watch/log-counts/follow-journal.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { ofBytes, ofText, type Parser } from './fuzz.ts';
 

@@ -1,11 +1,11 @@
 // Reads an alertmanager.yml, and makes the message of each integration.
-import { readDocuments } from '../../src/actors/stores/yaml-documents.ts';
+import { readDocuments } from '../../src/actors/base/stores/yaml-documents.ts';
 import { isAlertmanagerFile, readAlertmanagerFile } from '../../src/core/alerts/alertmanager/read-file.ts';
 import { allRoutes, isMuted, parseRouteTree } from '../../src/core/alerts/alertmanager/route-tree.ts';
 import { createRouted } from '../../src/core/alerts/alertmanager/routed.ts';
 import { payloadOf } from '../../src/core/alerts/messages/payloads.ts';
-import { ABOUT_CLUSTER, type NotifiedAlert } from '../../src/core/alerts/notification.ts';
-import { parseReceiver } from '../../src/core/alerts/receiver.ts';
+import { ABOUT_CLUSTER, type NotifiedAlert } from '../../src/core/alerts/messages/notification.ts';
+import { parseReceiver } from '../../src/core/alerts/receivers/parse-receiver.ts';
 
 const NOW = Date.UTC(2027, 0);
 const ALERT: NotifiedAlert = {

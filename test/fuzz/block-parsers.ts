@@ -1,12 +1,12 @@
 // The readers of blocks. Checksums would refuse nearly every input, so here they are always right.
-import { blockTools } from '../../src/actors/history/blocks/node-tools.ts';
-import { ByteWriter, Malformed, uint32At } from '../../src/core/blocks/bytes.ts';
-import { type BlockTools, PieceReader } from '../../src/core/blocks/format.ts';
-import { packColumn } from '../../src/core/blocks/pack-column.ts';
-import { packRollups, TIMELINE_FIELDS, unpackRollups } from '../../src/core/blocks/rollup-chunk.ts';
-import { VedetteError } from '../../src/core/errors.ts';
-import { rollUp } from '../../src/core/history/rollup.ts';
-import { MINUTE_MS } from '../../src/core/units.ts';
+import { blockTools } from '../../src/actors/storage/history/blocks/node-tools.ts';
+import { ByteWriter, Malformed, uint32At } from '../../src/core/data/blocks/bytes.ts';
+import { type BlockTools, PieceReader } from '../../src/core/data/blocks/format.ts';
+import { packColumn } from '../../src/core/data/blocks/pack-column.ts';
+import { packRollups, TIMELINE_FIELDS, unpackRollups } from '../../src/core/data/blocks/rollup-chunk.ts';
+import { VedetteError } from '../../src/core/base/errors.ts';
+import { rollUp } from '../../src/core/data/history/rollup.ts';
+import { MINUTE_MS } from '../../src/core/base/text/units.ts';
 import { bitsOf, blockOf, columnOf, READERS, readBlocks, readColumn, SMALL_BLOCK } from '../support/blocks.ts';
 import type { Draws } from './draws.ts';
 import { ofBytes, ofValues, type Parser } from './fuzz.ts';

@@ -1,6 +1,6 @@
 // Feeds a parser mutations of real inputs. The parser may refuse them with a VedetteError. Everything else is a bug: another error, a hang, or
 // unbounded memory use.
-import { VedetteError } from '../../src/core/errors.ts';
+import { VedetteError } from '../../src/core/base/errors.ts';
 import { Draws } from './draws.ts';
 import { mutateBytes, mutateText, mutateValue } from './mutate.ts';
 

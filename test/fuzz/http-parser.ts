@@ -1,20 +1,20 @@
 // Requests to the HTTP API of the dashboard. A fake broker answers every call immediately, with an empty response.
 import { NEVER } from 'rxjs';
-import { NO_FIGURES } from '../../src/actors/api/metrics-text.ts';
-import type { MonitorClient } from '../../src/actors/api/monitor-client.ts';
-import { compilePath } from '../../src/actors/api/http-path.ts';
-import type { Route } from '../../src/actors/api/http-route.ts';
+import { NO_FIGURES } from '../../src/actors/base/api/metrics-text.ts';
+import type { MonitorClient } from '../../src/actors/base/api/monitor-client.ts';
+import { compilePath } from '../../src/actors/base/api/http-path.ts';
+import type { Route } from '../../src/actors/base/api/http-route.ts';
 import { createDashboard } from '../../src/actors/dashboard/dashboard.ts';
 import { loginRoutes } from '../../src/actors/dashboard/login-routes.ts';
-import { mcpRoute } from '../../src/actors/mcp/mcp-route.ts';
-import { createSampleIntake } from '../../src/actors/protocols/sample-intake.ts';
-import { schemaOf } from '../../src/actors/shard/schemas.ts';
-import { ReportingHosts } from '../../src/core/protocols/reporting-hosts.ts';
-import { protocolRoutes } from '../../src/actors/protocols/protocol-routes.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
+import { mcpRoute } from '../../src/actors/features/mcp/mcp-route.ts';
+import { createSampleIntake } from '../../src/actors/storage/protocols/sample-intake.ts';
+import { schemaOf } from '../../src/actors/cluster/shard/schemas.ts';
+import { ReportingHosts } from '../../src/core/data/protocols/reporting-hosts.ts';
+import { protocolRoutes } from '../../src/actors/storage/protocols/protocol-routes.ts';
+import { vedette } from '../../src/core/data/proto/proto.ts';
+import { createInspector } from '../../src/streams/charts/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { createVirtualClock } from '../../src/streams/time/virtual-clock.ts';
 import { ofText, type Parser } from './fuzz.ts';
 
 const { v1 } = vedette;

@@ -1,12 +1,12 @@
 // The collectors of --node-metrics. Each input replaces one file of a made-up host, and the lines that follow from it must be valid.
 import { mkdirSync, unlinkSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { COLLECTORS, hostOf } from '../../src/actors/agent/node-metrics/node-page.ts';
-import { ABSENT, Page } from '../../src/actors/agent/node-metrics/page.ts';
-import { createThreadReads } from '../../src/actors/stores/isolated-reads.ts';
-import { present } from '../../src/core/assert.ts';
-import { readSample, readSeries } from '../../src/core/protocols/scrape/exposition.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { COLLECTORS, hostOf } from '../../src/actors/agent/watch/node-metrics/node-page.ts';
+import { ABSENT, Page } from '../../src/actors/agent/watch/node-metrics/page.ts';
+import { createThreadReads } from '../../src/actors/base/stores/disk/isolated-reads.ts';
+import { present } from '../../src/core/base/assert.ts';
+import { readSample, readSeries } from '../../src/core/data/protocols/scrape/exposition.ts';
+import { createVirtualClock } from '../../src/streams/time/virtual-clock.ts';
 import { DISK, ETH0, STAT } from '../support/fake-host.ts';
 import { tempDirectory } from '../support/temp.ts';
 import type { Parser } from './fuzz.ts';

@@ -1,4 +1,4 @@
-import { createRequestCounter } from '../../src/core/sites/request-counter.ts';
+import { createRequestCounter } from '../../src/core/host/sites/request-counter.ts';
 import { ACCESS_LINES } from '../support/access-lines.ts';
 import { agentParsers } from './agent-parsers.ts';
 import { blockParsers } from './block-parsers.ts';

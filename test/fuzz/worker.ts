@@ -1,6 +1,6 @@
 // Runs parsers in a thread, each for a few seconds at a time.
 import { parentPort, workerData } from 'node:worker_threads';
-import { VedetteError } from '../../src/core/errors.ts';
+import { VedetteError } from '../../src/core/base/errors.ts';
 import { cpuMs, inputOf, inputText, type Parser, problemWith, shrink, SLOW_MS } from './fuzz.ts';
 import { parsers } from './parsers.ts';
 

@@ -4,11 +4,11 @@
 import { lastValueFrom } from 'rxjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { translateDashboard } from '../../src/core/dashboards/grafana/translate.ts';
-import type { Panel } from '../../src/core/dashboards/model.ts';
-import { REDUCERS, unitFromGrafana } from '../../src/core/dashboards/units.ts';
-import { chosenOf, fillMacros, fillVariables } from '../../src/core/dashboards/variables.ts';
-import { finish } from '../../src/core/work.ts';
+import { translateDashboard } from '../../src/core/features/saved-dashboards/grafana/translate.ts';
+import type { Panel } from '../../src/core/features/saved-dashboards/model.ts';
+import { REDUCERS, unitFromGrafana } from '../../src/core/features/saved-dashboards/units.ts';
+import { chosenOf, fillMacros, fillVariables } from '../../src/core/features/saved-dashboards/variables.ts';
+import { finish } from '../../src/core/base/work.ts';
 import type { TimeView } from '../../web/src/charts/time-view.ts';
 import { optionsOf, textOf } from '../../web/src/pages/dashboards/variable-options.ts';
 import { figuresOf } from '../../web/src/panels/figures.ts';

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { test } from 'uvu';
 import { parse, parseAllDocuments, stringify } from 'yaml';
-import { loadConfig } from '../../src/actors/agent/scrape/load-config.ts';
+import { loadConfig } from '../../src/actors/agent/watch/scrape/load-config.ts';
 import { memoryConfigFiles } from '../support/config-files.ts';
 import { kubernetesProgram } from '../support/kubernetes.ts';
 import { tempDirectory } from '../support/temp.ts';

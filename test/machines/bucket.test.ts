@@ -10,7 +10,7 @@ import { unpackProgram } from '../../bench/machines/program-files.ts';
 import { openSandbox } from '../../bench/machines/sandbox.ts';
 import { bootSystemd } from '../../bench/machines/systemd.ts';
 import { credentialsText, SEAWEED, SEAWEED_USERS, seaweedArguments, STORE_KEY } from '../../bench/support/seaweed.ts';
-import type { Json } from '../../src/actors/api/table/json.ts';
+import type { Json } from '../../src/actors/base/api/table/json.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
 

@@ -6,7 +6,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { IMAGE, startDocker } from '../../bench/machines/docker.ts';
 import { bootSystemd } from '../../bench/machines/systemd.ts';
-import type { Json } from '../../src/actors/api/table/json.ts';
+import type { Json } from '../../src/actors/base/api/table/json.ts';
 import { until } from '../support/until.ts';
 
 const test = suite('logs');

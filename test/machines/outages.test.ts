@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Outcome } from '../../bench/outages/run.ts';
-import { packageRoot } from '../../src/actors/stores/package-root.ts';
+import { packageRoot } from '../../src/actors/base/stores/package-root.ts';
 
 const test = suite('outages');
 /** The outages that may go untold, each with the reason. Every other one must be told. */

@@ -12,7 +12,7 @@ import { createNetwork } from '../../bench/machines/network.ts';
 import { unpackProgram } from '../../bench/machines/program-files.ts';
 import { bootSystemd, type SystemdMachine } from '../../bench/machines/systemd.ts';
 import { builtRelease, RELEASES } from '../../scripts/upgrade-build.mjs';
-import type { Json } from '../../src/actors/api/table/json.ts';
+import type { Json } from '../../src/actors/base/api/table/json.ts';
 import { createSelfSigned } from '../../src/actors/transports/sign-certificates.ts';
 import { pebbleConfig } from '../support/pebble.ts';
 import { tempDirectory } from '../support/temp.ts';

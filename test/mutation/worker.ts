@@ -36,7 +36,7 @@ const original = { ...machine } as AnyStateMachine;
 const receivedEvents = new Set<string>();
 let runs = 0;
 
-/** Records the events that a state receives. Both xstate and src/streams/quiet-step.ts look them up here. */
+/** Records the events that a state receives. Both xstate and src/streams/charts/quiet-step.ts look them up here. */
 class RecordingMap<Value> extends Map<string, Value> {
   readonly #path: readonly string[];
   constructor(entries: Iterable<readonly [string, Value]>, path: readonly string[]) {

@@ -10,7 +10,7 @@ import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
-import { prometheus } from '../../src/core/proto.ts';
+import { prometheus } from '../../src/core/data/proto/proto.ts';
 import { DISKS, TEMPLATE_CASES, TEMPLATE_LABELS, TEMPLATE_VALUE } from '../support/template-cases.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';

@@ -5,8 +5,8 @@ import SnappyJS from 'snappyjs';
 import { suite, type Test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
-import { packageRoot } from '../../src/actors/stores/package-root.ts';
-import { prometheus } from '../../src/core/proto.ts';
+import { packageRoot } from '../../src/actors/base/stores/package-root.ts';
+import { prometheus } from '../../src/core/data/proto/proto.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
 import { startVedette, type VedetteProcess } from '../support/vedette-process.ts';
@@ -15,7 +15,7 @@ import { startPrometheus, store } from './reference.ts';
 import { drawRequests } from './untidy-samples.ts';
 
 const HOUR = 3_600_000;
-const LIMITS = new URL('dist/src/core/limits.js', packageRoot);
+const LIMITS = new URL('dist/src/core/base/limits.js', packageRoot);
 const BUNDLED_LIMITS = new URL('dist/bundle/limits.cjs', packageRoot);
 
 export interface Comparison {

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
-import { DAY_MS, MINUTE_MS } from '../../src/core/units.ts';
+import { DAY_MS, MINUTE_MS } from '../../src/core/base/text/units.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { startCluster } from '../support/cluster-process.ts';
 import { tempDirectory } from '../support/temp.ts';

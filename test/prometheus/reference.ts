@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import SnappyJS from 'snappyjs';
 import * as assert from 'uvu/assert';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
-import { prometheus } from '../../src/core/proto.ts';
+import { prometheus } from '../../src/core/data/proto/proto.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
 

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { packageRoot } from '../../src/actors/stores/package-root.ts';
+import { packageRoot } from '../../src/actors/base/stores/package-root.ts';
 import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';

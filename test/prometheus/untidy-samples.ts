@@ -1,8 +1,8 @@
 // Draws samples as real senders have them: resets, gaps, stale markers, churn, NaN, odd labels, and samples that come late or twice.
 // No sample is on a whole second, because the ranges of Prometheus 2 include their left edge.
 import SnappyJS from 'snappyjs';
-import { cached } from '../../src/core/cached.ts';
-import { prometheus } from '../../src/core/proto.ts';
+import { cached } from '../../src/core/base/cached.ts';
+import { prometheus } from '../../src/core/data/proto/proto.ts';
 import { createRandom } from '../../src/streams/random.ts';
 
 const MINUTE = 60_000;

@@ -9,7 +9,7 @@ import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
-import { prometheus } from '../../src/core/proto.ts';
+import { prometheus } from '../../src/core/data/proto/proto.ts';
 import { startCluster } from '../support/cluster-process.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';

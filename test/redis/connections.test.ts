@@ -5,11 +5,11 @@
 import { readFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { HostId } from '../../src/core/ids.ts';
+import type { HostId } from '../../src/core/base/ids.ts';
 import { promisified, hostWrite, refusal } from '../contract/row-store-contract.ts';
-import { watchMemory } from '../../src/actors/redis/memory-watch.ts';
-import type { RedisPool } from '../../src/actors/redis/pool.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { watchMemory } from '../../src/actors/storage/redis/memory-watch.ts';
+import type { RedisPool } from '../../src/actors/storage/redis/pool.ts';
+import { createVirtualClock } from '../../src/streams/time/virtual-clock.ts';
 import { startCluster } from '../support/redis-cluster.ts';
 import { startSentinels } from '../../scenarios/engine/live/redis-sentinel.ts';
 import { type RedisDeployment, startRedis } from '../../scenarios/engine/live/redis-server.ts';

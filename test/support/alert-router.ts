@@ -1,10 +1,10 @@
 // The router for tests that run the evaluator of alerts without a broker.
-import type { Evidence } from '../../src/actors/alerts/evidence.ts';
-import { createRouter, type Router } from '../../src/actors/alerts/routing-fields.ts';
+import type { Evidence } from '../../src/actors/alerts/judge/evidence.ts';
+import { createRouter, type Router } from '../../src/actors/alerts/judge/routing-fields.ts';
 import { createAlertLog } from '../../src/core/alerts/alert-log.ts';
-import { createDispatch } from '../../src/core/alerts/dispatch.ts';
-import type { Silence } from '../../src/core/alerts/silence.ts';
-import type { Clock } from '../../src/streams/clock.ts';
+import { createDispatch } from '../../src/core/alerts/send/dispatch.ts';
+import type { Silence } from '../../src/core/alerts/send/silence.ts';
+import type { Clock } from '../../src/streams/time/clock.ts';
 
 export function routerWithoutReceivers(clock: Clock, silences: readonly Silence[] = []): Router {
   const dispatch = createDispatch({

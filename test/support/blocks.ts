@@ -1,23 +1,23 @@
 // Writes blocks to memory, and reads them back.
 import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
-import { allSeries } from '../../src/actors/history/blocks/all-series.ts';
-import { BlockCache } from '../../src/actors/history/blocks/block-cache.ts';
-import { blockTools } from '../../src/actors/history/blocks/node-tools.ts';
-import { nativeUnpack } from '../../src/actors/stores/native-functions.ts';
-import { BlockWriter } from '../../src/core/blocks/block-writer.ts';
-import { ByteWriter } from '../../src/core/blocks/bytes.ts';
-import type { Unpack } from '../../src/core/blocks/column.ts';
-import { type BlockTools, CHECKSUM_BYTES, MARKS, SAMPLES } from '../../src/core/blocks/format.ts';
-import { packColumn } from '../../src/core/blocks/pack-column.ts';
-import { ROLLUP_COLUMNS, type Rollups } from '../../src/core/blocks/rollup-chunk.ts';
-import { unpackColumn } from '../../src/core/blocks/unpack-column.ts';
-import { rollUp } from '../../src/core/history/rollup.ts';
-import type { RunDefinition } from '../../src/core/history/series-runs.ts';
-import type { HostId } from '../../src/core/ids.ts';
-import { STALE } from '../../src/core/series/sample-record.ts';
-import type { TimesAndValues } from '../../src/core/series/sorted-samples.ts';
-import { MINUTE_MS } from '../../src/core/units.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { allSeries } from '../../src/actors/storage/history/blocks/all-series.ts';
+import { BlockCache } from '../../src/actors/storage/history/blocks/block-cache.ts';
+import { blockTools } from '../../src/actors/storage/history/blocks/node-tools.ts';
+import { nativeUnpack } from '../../src/actors/base/stores/native-functions.ts';
+import { BlockWriter } from '../../src/core/data/blocks/block-writer.ts';
+import { ByteWriter } from '../../src/core/data/blocks/bytes.ts';
+import type { Unpack } from '../../src/core/data/blocks/column.ts';
+import { type BlockTools, CHECKSUM_BYTES, MARKS, SAMPLES } from '../../src/core/data/blocks/format.ts';
+import { packColumn } from '../../src/core/data/blocks/pack-column.ts';
+import { ROLLUP_COLUMNS, type Rollups } from '../../src/core/data/blocks/rollup-chunk.ts';
+import { unpackColumn } from '../../src/core/data/blocks/unpack-column.ts';
+import { rollUp } from '../../src/core/data/history/rollup.ts';
+import type { RunDefinition } from '../../src/core/data/history/series-runs.ts';
+import type { HostId } from '../../src/core/base/ids.ts';
+import { STALE } from '../../src/core/data/series/sample-record.ts';
+import type { TimesAndValues } from '../../src/core/data/series/sorted-samples.ts';
+import { MINUTE_MS } from '../../src/core/base/text/units.ts';
+import { createVirtualClock } from '../../src/streams/time/virtual-clock.ts';
 
 /** The reader in TypeScript, and that in C++ if it was built. */
 export const READERS: readonly Unpack[] = nativeUnpack === null ? [unpackColumn] : [unpackColumn, nativeUnpack];

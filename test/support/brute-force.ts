@@ -1,5 +1,5 @@
 // Aggregates computed from a list of samples in the most obvious way, to test the faster functions against.
-import type { ReduceRequest } from '../../src/core/compute/request.ts';
+import type { ReduceRequest } from '../../src/core/data/compute/request.ts';
 
 export interface Sample {
   readonly host: string;

@@ -1,7 +1,7 @@
 // For tests that call a broker's methods, or stand in for them.
-import { forEachMethod } from '../../src/actors/api/grpc-method.ts';
-import { type CallName, CALLS } from '../../src/actors/api/grpc-methods.ts';
-import type { CallContext } from '../../src/actors/api/monitor-service.ts';
+import { forEachMethod } from '../../src/actors/base/api/grpc-method.ts';
+import { type CallName, CALLS } from '../../src/actors/base/api/grpc-methods.ts';
+import type { CallContext } from '../../src/actors/base/api/monitor-service.ts';
 
 export const CALL: CallContext = { forwarded: false, remoteAddress: 'test' };
 

@@ -1,6 +1,6 @@
 // Rows of a host whose series are functions of time, for the tests of Explain.
-import type { HostRows, SeriesDefinition } from '../../src/core/frame.ts';
-import { hostMetrics } from '../../src/core/host-metrics.ts';
+import type { HostRows, SeriesDefinition } from '../../src/core/data/model/frame.ts';
+import { hostMetrics } from '../../src/core/data/model/host-metrics.ts';
 import { hostRows } from './rows.ts';
 
 /** The value at a number of seconds from the onset; NaN for no sample. */

@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
-import { packageRoot } from '../../src/actors/stores/package-root.ts';
+import { packageRoot } from '../../src/actors/base/stores/package-root.ts';
 import { tempDirectory } from './temp.ts';
 import { until } from './until.ts';
 

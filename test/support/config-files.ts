@@ -1,5 +1,5 @@
 // The files of --scrape-config, in memory.
-import type { ConfigFiles } from '../../src/actors/agent/scrape/config-ports.ts';
+import type { ConfigFiles } from '../../src/actors/agent/watch/scrape/config-ports.ts';
 
 /** @param texts by absolute path. Later changes of this object show at once. */
 export const memoryConfigFiles = (texts: Readonly<Record<string, string | undefined>>): ConfigFiles => ({

@@ -2,8 +2,8 @@
 import SnappyJS from 'snappyjs';
 import * as assert from 'uvu/assert';
 import type { World } from '../../scenarios/engine/world/world.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { opentelemetry, prometheus, vedette } from '../../src/core/proto.ts';
+import type { BrokerId } from '../../src/core/base/ids.ts';
+import { opentelemetry, prometheus, vedette } from '../../src/core/data/proto/proto.ts';
 import { answerOf } from './scenes.ts';
 
 /** Stands for a stale marker, whose bits JavaScript may not keep. */

@@ -1,7 +1,7 @@
 // A host with made-up disks, which answers as smartctl and dmsetup do.
-import { type DiskPorts, readDisks } from '../../src/actors/agent/disks/read-disks.ts';
-import { type KnownDisk, savedDisks } from '../../src/core/disks/known-disks.ts';
-import type { Clock } from '../../src/streams/clock.ts';
+import { type DiskPorts, readDisks } from '../../src/actors/agent/watch/disks/read-disks.ts';
+import { type KnownDisk, savedDisks } from '../../src/core/host/disks/known-disks.ts';
+import type { Clock } from '../../src/streams/time/clock.ts';
 
 export const attribute = (id: number, name: string, raw: number, value = 100, more = {}) => ({
   id,

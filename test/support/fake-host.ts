@@ -4,7 +4,7 @@ import { dirname, join, relative } from 'node:path';
 import * as assert from 'uvu/assert';
 import type { Sample } from '../../src/actors/agent/collector.ts';
 import { createProcCollector, type ProcCollectorPorts } from '../../src/actors/agent/proc-collector.ts';
-import type { Systemctl } from '../../src/actors/agent/units/watch-units.ts';
+import type { Systemctl } from '../../src/actors/agent/watch/units/watch-units.ts';
 import { tempDirectory } from './temp.ts';
 
 export const NOW = 1_700_000_000_000;

@@ -1,8 +1,8 @@
 // A fake Raft group. The test sets its status, and decides the outcome of proposals.
 import { BehaviorSubject } from 'rxjs';
-import type { RaftGroup, RaftStatus, StateMachine } from '../../src/actors/raft/raft-group.ts';
-import type { BrokerId, GroupId, LogIndex } from '../../src/core/ids.ts';
-import type { Outcome } from '../../src/core/outcome.ts';
+import type { RaftGroup, RaftStatus, StateMachine } from '../../src/actors/cluster/raft/raft-group.ts';
+import type { BrokerId, GroupId, LogIndex } from '../../src/core/base/ids.ts';
+import type { Outcome } from '../../src/core/data/cluster/outcome.ts';
 import { foundedBy, inForce } from '../../src/machines/raft/membership.ts';
 
 export interface FakeRaft extends RaftGroup {

@@ -1,13 +1,13 @@
 // A fake replica of a shard, for tests of code that reads its log. The test writes the log, and decides how far the replica has applied it.
 import { Subject } from 'rxjs';
-import type { RaftGroup, RaftStatus } from '../../src/actors/raft/raft-group.ts';
-import { SeriesMemory } from '../../src/actors/shard/series/series-memory.ts';
-import { SeriesStore } from '../../src/actors/shard/series/series-store.ts';
-import { createHotWindow } from '../../src/actors/shard/window/hot-window.ts';
-import { createWindowBudget } from '../../src/actors/shard/window/window-budget.ts';
-import type { Shard } from '../../src/actors/shard/shard.ts';
-import { schemaOf } from '../../src/actors/shard/schemas.ts';
-import type { AppliedEntry, HostRecord, HostRows, HostState, Schema, SeriesDefinition } from '../../src/core/frame.ts';
+import type { RaftGroup, RaftStatus } from '../../src/actors/cluster/raft/raft-group.ts';
+import { SeriesMemory } from '../../src/actors/cluster/shard/series/series-memory.ts';
+import { SeriesStore } from '../../src/actors/cluster/shard/series/series-store.ts';
+import { createHotWindow } from '../../src/actors/cluster/shard/window/hot-window.ts';
+import { createWindowBudget } from '../../src/actors/cluster/shard/window/window-budget.ts';
+import type { Shard } from '../../src/actors/cluster/shard/shard.ts';
+import { schemaOf } from '../../src/actors/cluster/shard/schemas.ts';
+import type { AppliedEntry, HostRecord, HostRows, HostState, Schema, SeriesDefinition } from '../../src/core/data/model/frame.ts';
 import {
   type BrokerId,
   type HostId,
@@ -15,8 +15,8 @@ import {
   type Millis,
   type ShardId,
   shardGroup,
-} from '../../src/core/ids.ts';
-import type { Clock } from '../../src/streams/clock.ts';
+} from '../../src/core/base/ids.ts';
+import type { Clock } from '../../src/streams/time/clock.ts';
 import { createFakeRaft } from './fake-raft.ts';
 import { hostRows } from './rows.ts';
 

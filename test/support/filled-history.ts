@@ -1,14 +1,14 @@
 // A data directory whose history a test fills part by part, and the commands that read it.
 import { readdirSync, statSync } from 'node:fs';
-import { blockTools } from '../../src/actors/history/blocks/node-tools.ts';
-import { createEngine } from '../../src/actors/history/engine/engine.ts';
-import type { HistoryStore } from '../../src/actors/history/history-store.ts';
-import { ask, openDatabase } from '../../src/actors/history/parquet/database.ts';
-import { createParquetEngine } from '../../src/actors/history/parquet/parquet-engine.ts';
-import { exactRows } from '../../src/actors/history/parquet/short-values.ts';
-import { historyDirectories } from '../../src/actors/history/shard-files.ts';
-import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
-import type { HostEntry } from '../../src/core/history/host-entries.ts';
+import { blockTools } from '../../src/actors/storage/history/blocks/node-tools.ts';
+import { createEngine } from '../../src/actors/storage/history/engine/engine.ts';
+import type { HistoryStore } from '../../src/actors/storage/history/history-store.ts';
+import { ask, openDatabase } from '../../src/actors/storage/history/parquet/database.ts';
+import { createParquetEngine } from '../../src/actors/storage/history/parquet/parquet-engine.ts';
+import { exactRows } from '../../src/actors/storage/history/parquet/short-values.ts';
+import { historyDirectories } from '../../src/actors/storage/history/files/shard-files.ts';
+import { createNodeDisk } from '../../src/actors/base/stores/disk/node-disk.ts';
+import type { HostEntry } from '../../src/core/data/history/host-entries.ts';
 import { openStore, shared, type StoreOptions } from './open-store.ts';
 import { hostRows } from './rows.ts';
 import { tempDirectory } from './temp.ts';

@@ -5,7 +5,7 @@ import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { compileFunction } from 'node:vm';
 import { rolldown } from 'rolldown';
-import { packageRoot } from '../../src/actors/stores/package-root.ts';
+import { packageRoot } from '../../src/actors/base/stores/package-root.ts';
 
 const MODULES = fileURLToPath(new URL('.cache/grafana/node_modules/', packageRoot));
 const SCENES = `${MODULES}@grafana/scenes/dist/esm/variables`;

@@ -1,4 +1,4 @@
-// Reads the client histories drawn in test/sim/histories: one line for each client, time from left to right.
+// Reads the client histories drawn in test/sim/scenarios/histories: one line for each client, time from left to right.
 import type { Operation } from '../../scenarios/engine/sim/checks/linearizable.ts';
 
 export interface DrawnHistory {

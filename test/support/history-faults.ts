@@ -1,10 +1,10 @@
 // Faults of history files on a real disk, and the exchange that repairs them.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { createFileExchange, type FileExchange } from '../../src/actors/history/file-exchange.ts';
-import { HISTORY_LEVELS, type HistoryStore } from '../../src/actors/history/history-store.ts';
-import type { Disk } from '../../src/actors/stores/disk.ts';
-import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
+import { createFileExchange, type FileExchange } from '../../src/actors/storage/history/files/file-exchange.ts';
+import { HISTORY_LEVELS, type HistoryStore } from '../../src/actors/storage/history/history-store.ts';
+import type { Disk } from '../../src/actors/base/stores/disk/disk.ts';
+import { createNodeDisk } from '../../src/actors/base/stores/disk/node-disk.ts';
+import type { BrokerId } from '../../src/core/base/ids.ts';
 
 /** A disk for a broker that is killed: after some changes, there are no more, and nothing is answered. Changes that have begun are carried out. */
 export function mortalDisk(changes: number) {

@@ -2,7 +2,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { mapStackToSources } from '../../src/actors/stores/source-maps.ts';
+import { mapStackToSources } from '../../src/actors/base/stores/source-maps.ts';
 
 setFlagsFromString('--expose-gc');
 const collect = runInNewContext('gc') as () => void;

@@ -1,13 +1,13 @@
 // Helpers for tests of the log store.
-import { openLog } from '../../src/actors/stores/create-log-store.ts';
-import type { BrokerLog, EntryKind, LogEntry, LogStore, LogWrite } from '../../src/actors/stores/log-store.ts';
-import type { Disk } from '../../src/actors/stores/disk.ts';
-import { crc32c } from '../../src/core/crc32c.ts';
-import type { VedetteError } from '../../src/core/errors.ts';
-import type { GroupId } from '../../src/core/ids.ts';
+import { openLog } from '../../src/actors/base/stores/log/create-log-store.ts';
+import type { BrokerLog, EntryKind, LogEntry, LogStore, LogWrite } from '../../src/actors/base/stores/log/log-store.ts';
+import type { Disk } from '../../src/actors/base/stores/disk/disk.ts';
+import { crc32c } from '../../src/core/base/crc32c.ts';
+import type { VedetteError } from '../../src/core/base/errors.ts';
+import type { GroupId } from '../../src/core/base/ids.ts';
 import { createRandom } from '../../src/streams/random.ts';
-import type { Clock } from '../../src/streams/clock.ts';
-import type { VirtualClock } from '../../src/streams/virtual-clock.ts';
+import type { Clock } from '../../src/streams/time/clock.ts';
+import type { VirtualClock } from '../../src/streams/time/virtual-clock.ts';
 
 export type LogOptions = NonNullable<Parameters<typeof openLog>[0]['options']>;
 

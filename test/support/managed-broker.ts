@@ -1,8 +1,8 @@
 // A broker on virtual time that takes an alertmanager.yml, and the messages that it sends.
-import type { Json } from '../../src/actors/api/table/json.ts';
-import { NotSent } from '../../src/actors/alerts/send-message.ts';
-import { planReceivers } from '../../src/actors/provisioning/receiver-names.ts';
-import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
+import type { Json } from '../../src/actors/base/api/table/json.ts';
+import { NotSent } from '../../src/actors/alerts/send/send-message.ts';
+import { planReceivers } from '../../src/actors/features/provisioning/receiver-names.ts';
+import { parseRuleFile } from '../../src/cli/manage/alerts/rule-file.ts';
 import { answerOf } from './scenes.ts';
 import { scrapedBroker } from './scraped-broker.ts';
 import type { Fault, Payload } from '../../src/core/alerts/receivers/kind.ts';

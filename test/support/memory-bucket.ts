@@ -1,6 +1,6 @@
 // A bucket in memory. test/contract/bucket.test.ts compares it with a real one.
 import type { Bucket } from '../../src/actors/transports/s3/bucket.ts';
-import type { Clock } from '../../src/streams/clock.ts';
+import type { Clock } from '../../src/streams/time/clock.ts';
 
 export type Objects = Map<string, { readonly contents: Buffer; readonly modifiedMs: number }>;
 

@@ -1,9 +1,9 @@
 // A container engine in memory. It has the events and the answers that Docker 20.10 has, and they pass the real parser.
 import { Readable } from 'node:stream';
-import type { Engine } from '../../src/actors/agent/containers/engine.ts';
-import { parseContainer, parseEvent, parseList } from '../../src/core/containers/docker-api.ts';
-import { findLacking } from '../../src/core/containers/swarm.ts';
-import type { Clock } from '../../src/streams/clock.ts';
+import type { Engine } from '../../src/actors/agent/watch/containers/engine.ts';
+import { parseContainer, parseEvent, parseList } from '../../src/core/host/containers/docker-api.ts';
+import { findLacking } from '../../src/core/host/containers/swarm.ts';
+import type { Clock } from '../../src/streams/time/clock.ts';
 
 export interface RunOptions {
   readonly restart?: 'always';

@@ -1,8 +1,8 @@
 // An API server of Kubernetes in memory, behind the port `fetchPage`. test/kubernetes has tests with a real one.
-import type { ConfigPorts } from '../../src/actors/agent/scrape/config-ports.ts';
-import { ACCOUNT_DIRECTORY } from '../../src/core/kubernetes/kubeconfig.ts';
-import type { Clock } from '../../src/streams/clock.ts';
-import { sleep } from '../../src/streams/sleep.ts';
+import type { ConfigPorts } from '../../src/actors/agent/watch/scrape/config-ports.ts';
+import { ACCOUNT_DIRECTORY } from '../../src/core/host/kubernetes/kubeconfig.ts';
+import type { Clock } from '../../src/streams/time/clock.ts';
+import { sleep } from '../../src/streams/time/sleep.ts';
 
 export interface MockObject {
   readonly metadata: { readonly name: string; readonly namespace?: string; readonly [field: string]: unknown };

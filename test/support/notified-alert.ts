@@ -1,4 +1,4 @@
-import type { NotifiedAlert } from '../../src/core/alerts/notification.ts';
+import type { NotifiedAlert } from '../../src/core/alerts/messages/notification.ts';
 
 /** A firing alert about a host, as a receiver is told of it. */
 export const notifiedAlert = (host: string, fields: Partial<NotifiedAlert> = {}): NotifiedAlert => ({

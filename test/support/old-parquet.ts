@@ -5,15 +5,15 @@ import {
   HISTORY_LEVELS,
   type HistoryLevel,
   type HistoryStore,
-} from '../../src/actors/history/history-store.ts';
-import { openDatabase } from '../../src/actors/history/parquet/database.ts';
-import { KEYS } from '../../src/actors/history/parquet/load.ts';
-import { marksIn } from '../../src/actors/history/parquet/marks.ts';
-import { storedRows } from '../../src/actors/history/parquet/short-values.ts';
-import { copyTo } from '../../src/actors/history/parquet/write-files.ts';
-import type { BlockFile } from '../../src/core/blocks/format.ts';
-import { entriesOf, type HistoryFile, historyFile, parseHistoryFile } from '../../src/core/history/files.ts';
-import { mergedTimes } from '../../src/core/history/merge-plan.ts';
+} from '../../src/actors/storage/history/history-store.ts';
+import { openDatabase } from '../../src/actors/storage/history/parquet/database.ts';
+import { KEYS } from '../../src/actors/storage/history/parquet/load.ts';
+import { marksIn } from '../../src/actors/storage/history/parquet/marks.ts';
+import { storedRows } from '../../src/actors/storage/history/parquet/short-values.ts';
+import { copyTo } from '../../src/actors/storage/history/parquet/write-files.ts';
+import type { BlockFile } from '../../src/core/data/blocks/format.ts';
+import { entriesOf, type HistoryFile, historyFile, parseHistoryFile } from '../../src/core/data/history/files.ts';
+import { mergedTimes } from '../../src/core/data/history/merge-plan.ts';
 import { engineHere, openStore } from './open-store.ts';
 import { tempDirectory } from './temp.ts';
 

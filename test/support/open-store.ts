@@ -1,18 +1,18 @@
 // Opens the history's store on a real disk.
-import { blockTools } from '../../src/actors/history/blocks/node-tools.ts';
-import { createHistoryStore, type HistoryStorePorts } from '../../src/actors/history/create-history-store.ts';
-import { createEngine } from '../../src/actors/history/engine/engine.ts';
-import { createEngineClient, type EngineClient, type EngineProcesses } from '../../src/actors/history/engine-client.ts';
-import type { HistoryEngine } from '../../src/actors/history/history-engine.ts';
-import type { HistorySamples, HistoryStore } from '../../src/actors/history/history-store.ts';
-import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
-import { engineProcesses } from '../../src/actors/transports/engine-processes.ts';
-import { selectSeries } from '../../src/core/prometheus/selector.ts';
-import type { Matcher } from '../../src/core/promql/syntax.ts';
-import { finish } from '../../src/core/work.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
+import { blockTools } from '../../src/actors/storage/history/blocks/node-tools.ts';
+import { createHistoryStore, type HistoryStorePorts } from '../../src/actors/storage/history/create-history-store.ts';
+import { createEngine } from '../../src/actors/storage/history/engine/engine.ts';
+import { createEngineClient, type EngineClient, type EngineProcesses } from '../../src/actors/storage/history/engine/engine-client.ts';
+import type { HistoryEngine } from '../../src/actors/storage/history/engine/history-engine.ts';
+import type { HistorySamples, HistoryStore } from '../../src/actors/storage/history/history-store.ts';
+import { createNodeDisk } from '../../src/actors/base/stores/disk/node-disk.ts';
+import { engineProcesses } from '../../src/actors/transports/host/engine-processes.ts';
+import { selectSeries } from '../../src/core/data/prometheus/selector.ts';
+import type { Matcher } from '../../src/core/data/promql/syntax.ts';
+import { finish } from '../../src/core/base/work.ts';
+import { createInspector } from '../../src/streams/charts/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
-import { createRealClock } from '../../src/streams/real-clock.ts';
+import { createRealClock } from '../../src/streams/time/real-clock.ts';
 import type { Pace } from '../../src/streams/run-work.ts';
 import { tempDirectory } from './temp.ts';
 
@@ -44,7 +44,7 @@ export const engineHere = (): EngineClient =>
       disk: createNodeDisk(),
       tools: blockTools,
       parquet: async () =>
-        (await import('../../src/actors/history/parquet/parquet-engine.ts')).createParquetEngine(
+        (await import('../../src/actors/storage/history/parquet/parquet-engine.ts')).createParquetEngine(
           tempDirectory('engine'),
         ),
     }),

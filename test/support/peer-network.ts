@@ -1,14 +1,14 @@
 // Connects several `createPeers` in memory, on a virtual clock. Tests can cut or silence the connections, and count messages.
 import { Subject } from 'rxjs';
-import type { AcceptedPeer, Peers } from '../../src/actors/peers/peers.ts';
-import { createPeers } from '../../src/actors/peers/create-peers.ts';
-import type { VedetteError } from '../../src/core/errors.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
+import type { AcceptedPeer, Peers } from '../../src/actors/cluster/peers/peers.ts';
+import { createPeers } from '../../src/actors/cluster/peers/create-peers.ts';
+import type { VedetteError } from '../../src/core/base/errors.ts';
+import type { BrokerId } from '../../src/core/base/ids.ts';
 import type { PeerHello, PeerMessage } from '../../src/streams/envelope.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
+import { createInspector } from '../../src/streams/charts/inspector.ts';
 import { createMemoryWirePair } from '../../src/streams/memory-wire.ts';
 import { createRandom } from '../../src/streams/random.ts';
-import { createVirtualClock, type VirtualClock } from '../../src/streams/virtual-clock.ts';
+import { createVirtualClock, type VirtualClock } from '../../src/streams/time/virtual-clock.ts';
 import type { Wire } from '../../src/streams/wire.ts';
 
 export interface PeerNode {

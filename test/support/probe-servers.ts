@@ -9,7 +9,7 @@ import { text as textOf } from 'node:stream/consumers';
 import { TLSSocket } from 'node:tls';
 import { brotliCompressSync, deflateSync, gzipSync } from 'node:zlib';
 import * as x509 from '@peculiar/x509';
-import { DAY_MS } from '../../src/core/units.ts';
+import { DAY_MS } from '../../src/core/base/text/units.ts';
 
 /** The connections that the servers have accepted, and those that are still open. */
 export const connections = { total: 0, open: new Set<Socket>() };

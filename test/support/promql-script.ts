@@ -1,10 +1,10 @@
 // Runs scripts in the language of Prometheus's own tests
 // (https://github.com/prometheus/prometheus/blob/main/promql/promqltest/README.md). Native histograms are left out.
-import { describeError } from '../../src/core/errors.ts';
-import type { QueryValue } from '../../src/core/promql/evaluate.ts';
-import { promqlDuration, promqlNumber, unquote } from '../../src/core/promql/literals.ts';
-import { parsePromql } from '../../src/core/promql/parse.ts';
-import { type Labels, labelKey, labelsText } from '../../src/core/promql/samples.ts';
+import { describeError } from '../../src/core/base/errors.ts';
+import type { QueryValue } from '../../src/core/data/promql/evaluate.ts';
+import { promqlDuration, promqlNumber, unquote } from '../../src/core/data/promql/literals.ts';
+import { parsePromql } from '../../src/core/data/promql/parse.ts';
+import { type Labels, labelKey, labelsText } from '../../src/core/data/promql/samples.ts';
 import { createPromqlStore } from './promql-store.ts';
 
 export interface ScriptResult {

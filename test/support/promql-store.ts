@@ -5,13 +5,13 @@ import {
   type Query,
   type QueryValue,
   type SelectedSeries,
-} from '../../src/core/promql/evaluate.ts';
-import { compileMatchers, resolved } from '../../src/core/promql/matchers.ts';
-import { parsePromql } from '../../src/core/promql/parse.ts';
-import { type Labels, labelKey, type Samples } from '../../src/core/promql/samples.ts';
-import { type Selection, selectSteps, spanOf } from '../../src/core/promql/select.ts';
-import { type Warning, warningTexts } from '../../src/core/promql/warnings.ts';
-import { finish } from '../../src/core/work.ts';
+} from '../../src/core/data/promql/evaluate.ts';
+import { compileMatchers, resolved } from '../../src/core/data/promql/matchers.ts';
+import { parsePromql } from '../../src/core/data/promql/parse.ts';
+import { type Labels, labelKey, type Samples } from '../../src/core/data/promql/samples.ts';
+import { type Selection, selectSteps, spanOf } from '../../src/core/data/promql/select.ts';
+import { type Warning, warningTexts } from '../../src/core/data/promql/warnings.ts';
+import { finish } from '../../src/core/base/work.ts';
 
 export interface StoredSample {
   readonly time: number;

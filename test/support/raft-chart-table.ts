@@ -13,7 +13,7 @@ import type { RaftEffect } from '../../src/machines/raft/effects.ts';
 import type { RaftEvent } from '../../src/machines/raft/events.ts';
 import type { RaftMessage } from '../../src/machines/raft/messages.ts';
 import { raftMachine } from '../../src/machines/raft/raft-machine.ts';
-import { createStepper, type SteppedAction } from '../../src/streams/stepper.ts';
+import { createStepper, type SteppedAction } from '../../src/streams/charts/stepper.ts';
 import { allEvents } from './raft-chart-events.ts';
 import { INPUT, type Situation } from './raft-chart-situations.ts';
 import type { Snapshot } from './raft-charts.ts';

@@ -2,7 +2,7 @@
 // way. Time stands still until `advance`. Messages wait until `deliver` or `settle`, and writes until `sync` or `settle`. After every step,
 // the network checks the safety rules of Raft for all members, so tests need not check them.
 import { strict as assert } from 'node:assert';
-import type { BrokerId, LogIndex, Millis, Term } from '../../src/core/ids.ts';
+import type { BrokerId, LogIndex, Millis, Term } from '../../src/core/base/ids.ts';
 import type { RaftContext, RaftOptions } from '../../src/machines/raft/context.ts';
 import type { HardState, RaftEffect } from '../../src/machines/raft/effects.ts';
 import type { RaftEvent } from '../../src/machines/raft/events.ts';
@@ -18,8 +18,8 @@ import {
 import type { RaftMessage, TermRun } from '../../src/machines/raft/messages.ts';
 import { raftMachine } from '../../src/machines/raft/raft-machine.ts';
 import { raftDecisions } from '../../src/machines/raft/vocabulary.ts';
-import type { Untimed } from '../../src/streams/run-machine.ts';
-import { createStepper, type SteppedAction } from '../../src/streams/stepper.ts';
+import type { Untimed } from '../../src/streams/charts/run-machine.ts';
+import { createStepper, type SteppedAction } from '../../src/streams/charts/stepper.ts';
 
 export interface Entry {
   readonly term: Term;

@@ -8,7 +8,7 @@
 //
 // `3@1` is entry 3, of term 1.
 import { isDeepStrictEqual } from 'node:util';
-import type { LogIndex, Term } from '../../src/core/ids.ts';
+import type { LogIndex, Term } from '../../src/core/base/ids.ts';
 import type { RaftContext } from '../../src/machines/raft/context.ts';
 import type { RaftEffect } from '../../src/machines/raft/effects.ts';
 import type { RaftEvent } from '../../src/machines/raft/events.ts';

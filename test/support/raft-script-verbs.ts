@@ -28,7 +28,7 @@
 //   raft-log [1], state [1], members [1], status 1, messages, applied [1]   print the current state
 //
 // `quietly` before a command leaves out its trace. `fails` says that the command must fail; other failures end the script.
-import type { LogIndex } from '../../src/core/ids.ts';
+import type { LogIndex } from '../../src/core/base/ids.ts';
 import type { RaftOptions } from '../../src/machines/raft/context.ts';
 import type { RaftMessage } from '../../src/machines/raft/messages.ts';
 import { type Charts, createCharts, DEFAULTS, type TraceEvent, id, type UntimedEvent } from './raft-charts.ts';

@@ -1,12 +1,12 @@
 // Creates the RowStore of a broker, connected to a real Redis.
-import { redisLayout } from '../../src/actors/redis/layout.ts';
-import { openRedis, type Redis } from '../../src/actors/redis/open-redis.ts';
-import type { RowStore } from '../../src/actors/redis/row-store.ts';
+import { redisLayout } from '../../src/actors/storage/redis/layout.ts';
+import { openRedis, type Redis } from '../../src/actors/storage/redis/open-redis.ts';
+import type { RowStore } from '../../src/actors/storage/redis/row-store.ts';
 import { createRedisLinks } from '../../src/actors/transports/redis-link.ts';
-import { parseStorageUrl } from '../../src/core/storage-url.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
+import { parseStorageUrl } from '../../src/core/base/net/storage-url.ts';
+import { createInspector } from '../../src/streams/charts/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
-import { createRealClock } from '../../src/streams/real-clock.ts';
+import { createRealClock } from '../../src/streams/time/real-clock.ts';
 import type { RowStoreUnderTest } from '../contract/row-store-contract.ts';
 import type { RedisDeployment } from '../../scenarios/engine/live/redis-server.ts';
 import { until } from './until.ts';

@@ -1,6 +1,6 @@
 // A reduce function for worker threads that throws, exits or blocks on request. The `steps` of the job selects the fault.
-import { type Job, type Reduced } from '../../src/core/compute/job.ts';
-import { reduce } from '../../src/core/compute/reduce.ts';
+import { type Job, type Reduced } from '../../src/core/data/compute/job.ts';
+import { reduce } from '../../src/core/data/compute/reduce.ts';
 
 export const THROWS = -1;
 export const EXITS = -2;

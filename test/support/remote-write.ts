@@ -1,15 +1,15 @@
 // Reads a remote write as a broker does, and returns its series in a form that is easy to compare.
-import { schemaOf } from '../../src/actors/shard/schemas.ts';
-import { cached } from '../../src/core/cached.ts';
-import type { SampleRecord, SeriesDefinition } from '../../src/core/frame.ts';
-import type { HostId } from '../../src/core/ids.ts';
-import { seriesKey } from '../../src/core/names.ts';
-import { readRemoteWrite } from '../../src/core/protocols/remote-write.ts';
-import type { Report, ReportedSeries } from '../../src/core/protocols/reported-series.ts';
-import { SampleBatch } from '../../src/core/protocols/sample-batch.ts';
-import { SeriesBlocks } from '../../src/core/protocols/series-blocks.ts';
-import { timeAt } from '../../src/core/series/sample-record.ts';
-import { finish } from '../../src/core/work.ts';
+import { schemaOf } from '../../src/actors/cluster/shard/schemas.ts';
+import { cached } from '../../src/core/base/cached.ts';
+import type { SampleRecord, SeriesDefinition } from '../../src/core/data/model/frame.ts';
+import type { HostId } from '../../src/core/base/ids.ts';
+import { seriesKey } from '../../src/core/data/model/names.ts';
+import { readRemoteWrite } from '../../src/core/data/protocols/remote-write.ts';
+import type { Report, ReportedSeries } from '../../src/core/data/protocols/reported-series.ts';
+import { SampleBatch } from '../../src/core/data/protocols/sample-batch.ts';
+import { SeriesBlocks } from '../../src/core/data/protocols/series-blocks.ts';
+import { timeAt } from '../../src/core/data/series/sample-record.ts';
+import { finish } from '../../src/core/base/work.ts';
 
 const ANY_TIME = { now: 0, pastMaxMs: Number.MAX_SAFE_INTEGER, futureMaxMs: Number.MAX_SAFE_INTEGER };
 

@@ -1,10 +1,10 @@
 // Builds encoded rows from plain numbers.
-import { SeriesMemory } from '../../src/actors/shard/series/series-memory.ts';
-import { SeriesStore } from '../../src/actors/shard/series/series-store.ts';
-import { schemaOf } from '../../src/actors/shard/schemas.ts';
-import type { HostRows, SampleRecord, Schema, SeriesDefinition } from '../../src/core/frame.ts';
-import type { HostId } from '../../src/core/ids.ts';
-import { pack, unpack } from '../../src/core/series-codec.ts';
+import { SeriesMemory } from '../../src/actors/cluster/shard/series/series-memory.ts';
+import { SeriesStore } from '../../src/actors/cluster/shard/series/series-store.ts';
+import { schemaOf } from '../../src/actors/cluster/shard/schemas.ts';
+import type { HostRows, SampleRecord, Schema, SeriesDefinition } from '../../src/core/data/model/frame.ts';
+import type { HostId } from '../../src/core/base/ids.ts';
+import { pack, unpack } from '../../src/core/data/model/series-codec.ts';
 
 /** @param values all values of the first series, then of the second, and so on. */
 export function hostRows(

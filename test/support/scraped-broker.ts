@@ -4,17 +4,17 @@ import { startGroupScraper } from '../../scenarios/engine/run/scraped.ts';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
 import type { World, WorldOptions } from '../../scenarios/engine/world/world.ts';
-import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
-import { openQueue } from '../../src/actors/stores/queue.ts';
-import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
-import { cached } from '../../src/core/cached.ts';
-import { crc32c } from '../../src/core/crc32c.ts';
-import type { AgentId, BrokerId, HostId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { parseSelector } from '../../src/core/names.ts';
-import { prometheus } from '../../src/core/proto.ts';
+import type { SendMessage } from '../../src/actors/alerts/send/send-message.ts';
+import { openQueue } from '../../src/actors/base/stores/queue/queue.ts';
+import { parseRuleFile } from '../../src/cli/manage/alerts/rule-file.ts';
+import { cached } from '../../src/core/base/cached.ts';
+import { crc32c } from '../../src/core/base/crc32c.ts';
+import type { AgentId, BrokerId, HostId } from '../../src/core/base/ids.ts';
+import { limits } from '../../src/core/base/limits.ts';
+import { parseSelector } from '../../src/core/data/model/names.ts';
+import { prometheus } from '../../src/core/data/proto/proto.ts';
 import { createRandom } from '../../src/streams/random.ts';
-import { repeat } from '../../src/streams/repeat.ts';
+import { repeat } from '../../src/streams/time/repeat.ts';
 import { allReady, answerOf, startAgent } from './scenes.ts';
 
 /** Stands for a stale marker, whose bits JavaScript may not keep. */

@@ -4,7 +4,7 @@ import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
-import { shellWord } from '../../src/core/services/shell.ts';
+import { shellWord } from '../../src/core/host/services/shell.ts';
 
 const NAMESPACES = ['--net', '--pid', '--fork', '--mount-proc', '--kill-child'];
 

@@ -1,4 +1,4 @@
-import type { VedetteError } from '../../src/core/errors.ts';
+import type { VedetteError } from '../../src/core/base/errors.ts';
 import type { World } from '../../scenarios/engine/world/world.ts';
 
 /** Advances the time of a simulated world until the promise settles. */

@@ -1,7 +1,7 @@
 // Seeded, uneven traffic that passes the counter of requests and the agent's judgment, second by second.
-import { watchSites } from '../../src/actors/agent/sites/watch-sites.ts';
-import { hash32 } from '../../src/core/hash.ts';
-import { createRequestCounter } from '../../src/core/sites/request-counter.ts';
+import { watchSites } from '../../src/actors/agent/watch/sites/watch-sites.ts';
+import { hash32 } from '../../src/core/base/hash.ts';
+import { createRequestCounter } from '../../src/core/host/sites/request-counter.ts';
 
 export interface Visit {
   readonly path: string;

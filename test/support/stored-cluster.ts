@@ -3,10 +3,10 @@
 import { createFleet } from '../../bench/support/fleet.ts';
 import { openForwarder } from '../../bench/support/forwarder.ts';
 import { type Lane, startLoad } from '../../bench/support/ingest-load.ts';
-import { createComparison, differs } from '../../src/actors/redis/compare.ts';
+import { createComparison, differs } from '../../src/actors/storage/redis/compare.ts';
 import { createMonitorClients } from '../../src/actors/transports/grpc/grpc-client.ts';
-import type { ClusterId, HostId } from '../../src/core/ids.ts';
-import { vedette } from '../../src/core/proto.ts';
+import type { ClusterId, HostId } from '../../src/core/base/ids.ts';
+import { vedette } from '../../src/core/data/proto/proto.ts';
 import { startCluster } from './cluster-process.ts';
 import type { RedisDeployment } from '../../scenarios/engine/live/redis-server.ts';
 import { openStore } from './redis-stores.ts';

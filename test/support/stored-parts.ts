@@ -1,8 +1,8 @@
 // Looks at the history files of a simulated broker, and breaks their disk.
 import type { World } from '../../scenarios/engine/world/world.ts';
-import type { HistoryLevel } from '../../src/actors/history/history-store.ts';
-import { type HistoryFile, parseHistoryFile } from '../../src/core/history/files.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
+import type { HistoryLevel } from '../../src/actors/storage/history/history-store.ts';
+import { type HistoryFile, parseHistoryFile } from '../../src/core/data/history/files.ts';
+import type { BrokerId } from '../../src/core/base/ids.ts';
 
 export interface StoredPart extends HistoryFile {
   readonly shard: number;

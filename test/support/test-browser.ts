@@ -1,6 +1,6 @@
 // The connection between a browser and a dashboard, in memory: a WebSocket, or WebTransport with datagrams.
 import { ReplaySubject, Subject } from 'rxjs';
-import type { BrowserConnection } from '../../src/actors/dashboard/browser-connection.ts';
+import type { BrowserConnection } from '../../src/actors/dashboard/live/browser-connection.ts';
 
 export interface TestBrowser {
   readonly connection: BrowserConnection;

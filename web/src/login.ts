@@ -1,6 +1,6 @@
 // Adds single sign-on to the login page, which also works without this script. Its addresses are relative to that page, so they work
 // under a base path.
-import type { Json } from '../../src/actors/api/table/json.ts';
+import type { Json } from '../../src/actors/base/api/table/json.ts';
 
 const RETURNED = 'vedette-returned';
 const LOOP_MS = 10_000;

@@ -3,15 +3,15 @@
 import { parseIntegration } from '../../../src/core/alerts/alertmanager/integration.ts';
 import { parseRouteTree } from '../../../src/core/alerts/alertmanager/route-tree.ts';
 import { parseRotation, type Rotation } from '../../../src/core/alerts/on-call/rotation.ts';
-import { parseRouting, type Routing, ROUTING_FIELDS } from '../../../src/core/alerts/routing.ts';
-import { checkFields } from '../../../src/core/alerts/fields.ts';
+import { parseRouting, type Routing, ROUTING_FIELDS } from '../../../src/core/alerts/send/routing.ts';
+import { checkFields } from '../../../src/core/base/fields.ts';
 import { parseInhibition } from '../../../src/core/alerts/inhibitions/inhibition.ts';
-import { checkName } from '../../../src/core/alerts/rule.ts';
-import { writtenRule } from '../../../src/core/alerts/stored-rule.ts';
-import { parseSilence } from '../../../src/core/alerts/silence.ts';
-import { parseCheck } from '../../../src/core/checks/check.ts';
-import { describeError } from '../../../src/core/errors.ts';
-import { isObject } from '../../../src/core/is-object.ts';
+import { checkName } from '../../../src/core/alerts/rules/rule.ts';
+import { writtenRule } from '../../../src/core/alerts/rules/stored-rule.ts';
+import { parseSilence } from '../../../src/core/alerts/send/silence.ts';
+import { parseCheck } from '../../../src/core/features/checks/check.ts';
+import { describeError } from '../../../src/core/base/errors.ts';
+import { isObject } from '../../../src/core/base/is-object.ts';
 import { type Codec, FieldError } from '../fields.ts';
 
 export type Named<T> = Readonly<Record<string, T>>;

@@ -2,17 +2,17 @@
 //
 // Invariant: no address, proxy or secret of a receiver gets into a scenario. Only the fields that choose alerts are copied, and the run
 // adds an address of its own. So no broker can send anything to the real receivers.
-import { planFor } from '../../../src/actors/provisioning/plan-changes.ts';
-import { planReceivers } from '../../../src/actors/provisioning/receiver-names.ts';
-import type { RuleFile } from '../../../src/actors/provisioning/rule-file.ts';
-import { BUILT_IN } from '../../../src/core/alerts/built-in.ts';
-import { parseReceiver } from '../../../src/core/alerts/receiver.ts';
-import { receiverSecrets } from '../../../src/core/alerts/receiver-secrets.ts';
+import { planFor } from '../../../src/actors/features/provisioning/plan-changes.ts';
+import { planReceivers } from '../../../src/actors/features/provisioning/receiver-names.ts';
+import type { RuleFile } from '../../../src/actors/features/provisioning/rule-file.ts';
+import { BUILT_IN } from '../../../src/core/alerts/rules/built-in.ts';
+import { parseReceiver } from '../../../src/core/alerts/receivers/parse-receiver.ts';
+import { receiverSecrets } from '../../../src/core/alerts/receivers/receiver-secrets.ts';
 import { kindOf } from '../../../src/core/alerts/receivers/all.ts';
-import { parseRouting } from '../../../src/core/alerts/routing.ts';
-import type { RuleJson } from '../../../src/core/alerts/rule.ts';
-import { isHttp } from '../../../src/core/http-url.ts';
-import { isObject } from '../../../src/core/is-object.ts';
+import { parseRouting } from '../../../src/core/alerts/send/routing.ts';
+import type { RuleJson } from '../../../src/core/alerts/rules/rule.ts';
+import { isHttp } from '../../../src/core/base/net/http-url.ts';
+import { isObject } from '../../../src/core/base/is-object.ts';
 import type { ScenarioReceiver } from './alerts.ts';
 import type { Scenario } from './scenario.ts';
 

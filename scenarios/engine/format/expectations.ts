@@ -1,6 +1,6 @@
 // The expectations of a scenario. One field names each expectation; the other fields are its parameters, such as `after`.
-import { didYouMean } from '../../../src/core/did-you-mean.ts';
-import { isObject } from '../../../src/core/is-object.ts';
+import { didYouMean } from '../../../src/core/base/text/did-you-mean.ts';
+import { isObject } from '../../../src/core/base/is-object.ts';
 import {
   chance,
   type Codec,

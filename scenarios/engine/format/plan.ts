@@ -1,6 +1,6 @@
 // Formats the steps of a scenario as a timeline, for `--dry-run`.
-import type { Millis } from '../../../src/core/ids.ts';
-import { countText } from '../../../src/core/units.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
+import { countText } from '../../../src/core/base/text/units.ts';
 import type { Scenario } from './scenario.ts';
 import type { Step } from './steps.ts';
 

@@ -1,8 +1,8 @@
 // A scenario as data. The file format, its JSON schema and its types follow from the fields below.
-import { checkConfig } from '../../../src/actors/control/cluster-config.ts';
-import { didYouMean } from '../../../src/core/did-you-mean.ts';
-import { describeError } from '../../../src/core/errors.ts';
-import { hostMetrics } from '../../../src/core/host-metrics.ts';
+import { checkConfig } from '../../../src/actors/cluster/control/cluster-config.ts';
+import { didYouMean } from '../../../src/core/base/text/did-you-mean.ts';
+import { describeError } from '../../../src/core/base/errors.ts';
+import { hostMetrics } from '../../../src/core/data/model/host-metrics.ts';
 import {
   type Codec,
   duration,

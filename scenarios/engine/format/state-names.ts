@@ -16,7 +16,7 @@ import { reportSessionMachine } from '../../../src/machines/report-session.ts';
 import { rowWriterMachine } from '../../../src/machines/row-writer.ts';
 import { subscriptionMachine } from '../../../src/machines/subscription.ts';
 import { viewerSubscriptionMachine } from '../../../src/machines/viewer-subscription.ts';
-import { didYouMean } from '../../../src/core/did-you-mean.ts';
+import { didYouMean } from '../../../src/core/base/text/did-you-mean.ts';
 import { type Codec, FieldError, text } from '../fields.ts';
 
 interface StateNode {

@@ -1,7 +1,7 @@
 // The steps of a scenario: a moment or a condition, and a fault with its parameters.
-import { orError } from '../../../src/core/alerts/fields.ts';
-import { numberOf } from '../../../src/core/alerts/rule.ts';
-import { didYouMean } from '../../../src/core/did-you-mean.ts';
+import { orError } from '../../../src/core/base/fields.ts';
+import { numberOf } from '../../../src/core/alerts/rules/rule.ts';
+import { didYouMean } from '../../../src/core/base/text/did-you-mean.ts';
 import {
   chance,
   type Codec,

@@ -1,7 +1,7 @@
 // JSON over HTTP, from brokers and the dashboard.
 import { json } from 'node:stream/consumers';
 import { httpRequest } from '../../../src/actors/transports/outgoing/http-client.ts';
-import { VedetteError } from '../../../src/core/errors.ts';
+import { VedetteError } from '../../../src/core/base/errors.ts';
 import type { FetchJson } from '../../../src/actors/dashboard/cluster-routes.ts';
 
 const TIMEOUT_MS = 1_500;

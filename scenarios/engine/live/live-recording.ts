@@ -2,14 +2,14 @@
 // lost unless the dashboard is silent for longer.
 import { json } from 'node:stream/consumers';
 import { httpRequest } from '../../../src/actors/transports/outgoing/http-client.ts';
-import type { Chart } from '../../../src/actors/inspector/chart.ts';
-import type { MachineList, TransitionList } from '../../../src/actors/inspector/machine-questions.ts';
-import type { RecordedFault, RecordedMessage, Recording } from '../../../src/actors/inspector/recording.ts';
-import type { Millis } from '../../../src/core/ids.ts';
-import { limits } from '../../../src/core/limits.ts';
-import type { Clock } from '../../../src/streams/clock.ts';
-import { type MachineSummary, type RecordedTransition, withTerm } from '../../../src/streams/inspector.ts';
-import { sleep } from '../../../src/streams/sleep.ts';
+import type { Chart } from '../../../src/actors/base/inspector/chart.ts';
+import type { MachineList, TransitionList } from '../../../src/actors/base/inspector/machine-questions.ts';
+import type { RecordedFault, RecordedMessage, Recording } from '../../../src/actors/base/inspector/recording.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import type { Clock } from '../../../src/streams/time/clock.ts';
+import { type MachineSummary, type RecordedTransition, withTerm } from '../../../src/streams/charts/inspector.ts';
+import { sleep } from '../../../src/streams/time/sleep.ts';
 import { askJson } from './http.ts';
 
 export interface LiveRecording {

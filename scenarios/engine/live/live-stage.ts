@@ -8,19 +8,19 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { Subject } from 'rxjs';
-import type { NodeStatus } from '../../../src/actors/api/admin-service.ts';
-import { faultyClient } from '../../../src/actors/faults/faulty-client.ts';
-import { createLinkFaults, injectOnLinks } from '../../../src/actors/faults/link-faults.ts';
-import type { Json } from '../../../src/actors/api/table/json.ts';
-import type { Fault } from '../../../src/actors/processes/supervisor.ts';
-import { createNodeDisk } from '../../../src/actors/stores/node-disk.ts';
+import type { NodeStatus } from '../../../src/actors/base/api/admin-service.ts';
+import { faultyClient } from '../../../src/actors/base/faults/faulty-client.ts';
+import { createLinkFaults, injectOnLinks } from '../../../src/actors/base/faults/link-faults.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import type { Fault } from '../../../src/actors/base/processes/supervisor.ts';
+import { createNodeDisk } from '../../../src/actors/base/stores/disk/node-disk.ts';
 import { createMonitorClients } from '../../../src/actors/transports/grpc/grpc-client.ts';
-import { VedetteError } from '../../../src/core/errors.ts';
-import type { Millis } from '../../../src/core/ids.ts';
+import { VedetteError } from '../../../src/core/base/errors.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
 import { createRandom } from '../../../src/streams/random.ts';
-import { repeat } from '../../../src/streams/repeat.ts';
-import type { Clock } from '../../../src/streams/clock.ts';
-import { createRealClock } from '../../../src/streams/real-clock.ts';
+import { repeat } from '../../../src/streams/time/repeat.ts';
+import type { Clock } from '../../../src/streams/time/clock.ts';
+import { createRealClock } from '../../../src/streams/time/real-clock.ts';
 import {
   type Effect,
   effectOf,

@@ -1,7 +1,7 @@
 // A viewer of a real dashboard.
 import { Subject } from 'rxjs';
 import { WebSocket } from 'ws';
-import { unavailable } from '../../../src/core/errors.ts';
+import { unavailable } from '../../../src/core/base/errors.ts';
 import type { Viewer } from '../run/stage.ts';
 
 export function openLiveViewer(dashboard: string): Viewer {

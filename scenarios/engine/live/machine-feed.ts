@@ -1,10 +1,10 @@
 // Follows the statecharts of real brokers by polling them. States that began and ended between two polls are taken from the
 // transitions that each chart remembers.
-import type { Millis } from '../../../src/core/ids.ts';
-import type { Clock } from '../../../src/streams/clock.ts';
-import type { MachineDetail, MachineSummary } from '../../../src/streams/inspector.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
+import type { Clock } from '../../../src/streams/time/clock.ts';
+import type { MachineDetail, MachineSummary } from '../../../src/streams/charts/inspector.ts';
 import type { MachineChange, StageBroker } from '../run/stage.ts';
-import { sleep } from '../../../src/streams/sleep.ts';
+import { sleep } from '../../../src/streams/time/sleep.ts';
 import { askJson, isRefused } from './http.ts';
 
 const ROUND_MS: Millis = 100;

@@ -1,14 +1,14 @@
 // Processes that a run starts beside its own cluster: brokers that join it, and a dashboard for viewers. The cluster's own dashboard carries out
 // the faults, so steps with the target `dashboard` hit the additional one instead.
 import { join } from 'node:path';
-import { createSupervisor, type Fault, type Supervisor } from '../../../src/actors/processes/supervisor.ts';
-import { createNodeDisk } from '../../../src/actors/stores/node-disk.ts';
-import { readIdentity } from '../../../src/actors/stores/identity.ts';
-import { createChildProcesses } from '../../../src/actors/transports/child-processes.ts';
-import { VedetteError } from '../../../src/core/errors.ts';
-import type { Millis } from '../../../src/core/ids.ts';
-import type { Clock } from '../../../src/streams/clock.ts';
-import { createInspector } from '../../../src/streams/inspector.ts';
+import { createSupervisor, type Fault, type Supervisor } from '../../../src/actors/base/processes/supervisor.ts';
+import { createNodeDisk } from '../../../src/actors/base/stores/disk/node-disk.ts';
+import { readIdentity } from '../../../src/actors/base/stores/identity.ts';
+import { createChildProcesses } from '../../../src/actors/transports/host/child-processes.ts';
+import { VedetteError } from '../../../src/core/base/errors.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
+import type { Clock } from '../../../src/streams/time/clock.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
 import { createRandom } from '../../../src/streams/random.ts';
 import { eventually } from '../run/waiting.ts';
 

@@ -1,19 +1,19 @@
 // Redis servers that are started for one run, and their faults. With a failover step there are a primary, two replicas and three Sentinels;
 // otherwise one server.
 import { spawnSync } from 'node:child_process';
-import { openRedis } from '../../../src/actors/redis/open-redis.ts';
-import type { RowStore } from '../../../src/actors/redis/row-store.ts';
+import { openRedis } from '../../../src/actors/storage/redis/open-redis.ts';
+import type { RowStore } from '../../../src/actors/storage/redis/row-store.ts';
 import { createRedisLinks } from '../../../src/actors/transports/redis-link.ts';
-import { invalidArgument } from '../../../src/core/errors.ts';
-import { parseStorageUrl } from '../../../src/core/storage-url.ts';
-import { createInspector } from '../../../src/streams/inspector.ts';
+import { invalidArgument } from '../../../src/core/base/errors.ts';
+import { parseStorageUrl } from '../../../src/core/base/net/storage-url.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
 import { createRandom } from '../../../src/streams/random.ts';
-import { createRealClock } from '../../../src/streams/real-clock.ts';
-import { repeat } from '../../../src/streams/repeat.ts';
+import { createRealClock } from '../../../src/streams/time/real-clock.ts';
+import { repeat } from '../../../src/streams/time/repeat.ts';
 import type { Scenario } from '../format/scenario.ts';
 import type { StepOf } from '../format/steps.ts';
 import type { Effect } from '../run/stage.ts';
-import { sleep } from '../../../src/streams/sleep.ts';
+import { sleep } from '../../../src/streams/time/sleep.ts';
 import { startSentinels } from './redis-sentinel.ts';
 import { REDIS_SERVER, type RedisServer, startRedis } from './redis-server.ts';
 

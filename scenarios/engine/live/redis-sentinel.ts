@@ -2,7 +2,7 @@
 // discovery.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { present } from '../../../src/core/assert.ts';
+import { present } from '../../../src/core/base/assert.ts';
 import { freePortBase } from './ports.ts';
 import { DATA_SERVER_OPTIONS, nodeId, type RedisDeployment, type RedisServer, startServer } from './redis-server.ts';
 import { tempDirectory } from './temp.ts';

@@ -1,9 +1,9 @@
 // Runs a scenario on real processes: in a cluster that is started for the run (its "own"), or in one that is already running (`--attach`).
-import type { NodeStatus } from '../../../src/actors/api/admin-service.ts';
-import type { Recording } from '../../../src/actors/inspector/recording.ts';
-import { describeError, invalidArgument, VedetteError } from '../../../src/core/errors.ts';
-import { countText } from '../../../src/core/units.ts';
-import { createRealClock } from '../../../src/streams/real-clock.ts';
+import type { NodeStatus } from '../../../src/actors/base/api/admin-service.ts';
+import type { Recording } from '../../../src/actors/base/inspector/recording.ts';
+import { describeError, invalidArgument, VedetteError } from '../../../src/core/base/errors.ts';
+import { countText } from '../../../src/core/base/text/units.ts';
+import { createRealClock } from '../../../src/streams/time/real-clock.ts';
 import { machinesOf, type Scenario } from '../format/scenario.ts';
 import { type Step, targetsOf } from '../format/steps.ts';
 import { simulation } from '../format/workload.ts';

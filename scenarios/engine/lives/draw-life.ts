@@ -2,7 +2,7 @@
 //
 // A life is short, because idle brokers cost as much as busy ones. Its hours come from samples of the past, and from `suspend`.
 // It destroys no more than the cluster promises to survive: at most one disk, and only if two other replicas stay.
-import { HOUR_MS } from '../../../src/core/units.ts';
+import { HOUR_MS } from '../../../src/core/base/text/units.ts';
 import { createRandom, type Random } from '../../../src/streams/random.ts';
 import { pick } from '../draw.ts';
 import { QUIRKS } from '../format/workload.ts';

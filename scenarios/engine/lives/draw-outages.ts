@@ -1,6 +1,6 @@
 // Draws a life in which dozens of services, units, containers, checks and jobs fail. It must outlast the 15 minutes for which a user's
 // rule may put off an alert. So it has one broker and few samples, and its outages run side by side. Times are in seconds.
-import { builtInRules } from '../../../src/core/alerts/built-in.ts';
+import { builtInRules } from '../../../src/core/alerts/rules/built-in.ts';
 import { createRandom, type Random } from '../../../src/streams/random.ts';
 import { pick } from '../draw.ts';
 import type { Life, Plain } from './draw-life.ts';

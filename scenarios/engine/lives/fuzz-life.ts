@@ -1,6 +1,6 @@
 // Runs the lives of one seed. If one fails, finds a small life that fails in the same way, and returns it as a scenario file.
-import type { HistoryStore } from '../../../src/actors/history/history-store.ts';
-import { describeError } from '../../../src/core/errors.ts';
+import type { HistoryStore } from '../../../src/actors/storage/history/history-store.ts';
+import { describeError } from '../../../src/core/base/errors.ts';
 import { FieldError } from '../fields.ts';
 import { type Scenario, scenario } from '../format/scenario.ts';
 import type { Report } from '../run/report.ts';

@@ -1,14 +1,14 @@
 // Known bugs of the whole product, which random lives must find. Each is wrapped around the history or the shards of a simulated broker.
 import type { Broker } from '../../../src/actors/broker/broker.ts';
-import type { HistoryStore } from '../../../src/actors/history/history-store.ts';
-import type { Shard } from '../../../src/actors/shard/shard.ts';
-import type { SeriesDefinition } from '../../../src/core/frame.ts';
-import type { FiledSamples, FiledSeries, FoundSamples } from '../../../src/core/history/found-series.ts';
-import { VERBATIM } from '../../../src/core/names.ts';
-import { labelsOf } from '../../../src/core/prometheus/selector.ts';
-import { MINUTE_MS } from '../../../src/core/units.ts';
-import type { Clock } from '../../../src/streams/clock.ts';
-import { repeat } from '../../../src/streams/repeat.ts';
+import type { HistoryStore } from '../../../src/actors/storage/history/history-store.ts';
+import type { Shard } from '../../../src/actors/cluster/shard/shard.ts';
+import type { SeriesDefinition } from '../../../src/core/data/model/frame.ts';
+import type { FiledSamples, FiledSeries, FoundSamples } from '../../../src/core/data/history/found-series.ts';
+import { VERBATIM } from '../../../src/core/data/model/names.ts';
+import { labelsOf } from '../../../src/core/data/prometheus/selector.ts';
+import { MINUTE_MS } from '../../../src/core/base/text/units.ts';
+import type { Clock } from '../../../src/streams/time/clock.ts';
+import { repeat } from '../../../src/streams/time/repeat.ts';
 import type { WorldOptions } from '../world/world.ts';
 
 export type Planted = Pick<WorldOptions, 'aroundHistory' | 'onStart'>;

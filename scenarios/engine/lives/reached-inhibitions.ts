@@ -2,10 +2,10 @@
 import { createAlertDocuments, openAlertStores } from '../../../src/actors/alerts/documents.ts';
 import type { Broker } from '../../../src/actors/broker/broker.ts';
 import { BUILT_IN_ROWS } from '../../../src/core/alerts/inhibitions/built-in.ts';
-import type { ControlState } from '../../../src/core/control/control-state.ts';
-import { MINUTE_MS } from '../../../src/core/units.ts';
-import type { Clock } from '../../../src/streams/clock.ts';
-import { repeat } from '../../../src/streams/repeat.ts';
+import type { ControlState } from '../../../src/core/features/control/control-state.ts';
+import { MINUTE_MS } from '../../../src/core/base/text/units.ts';
+import type { Clock } from '../../../src/streams/time/clock.ts';
+import { repeat } from '../../../src/streams/time/repeat.ts';
 
 /** @param reached gets a 1 for the name of each. */
 export function noteInhibitions({ documents }: Broker, clock: Clock, reached: Record<string, number>): void {

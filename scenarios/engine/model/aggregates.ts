@@ -1,6 +1,6 @@
 // The model's rows and aggregates, as docs/protocol.md defines them.
-import { cached } from '../../../src/core/cached.ts';
-import type { Millis } from '../../../src/core/ids.ts';
+import { cached } from '../../../src/core/base/cached.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
 import { type Expected, UNKNOWN } from './cells.ts';
 import { isKnown, isNumber, type Sample, type Series } from './model.ts';
 

@@ -1,5 +1,5 @@
 // Compares an answer with that of the model. Both are lists of cells: a name, such as a series and a time, and a number.
-import type { Millis } from '../../../src/core/ids.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
 
 /** A function stands for a cell that the model cannot know exactly. It tells whether a value is possible; undefined is no value. */
 export type Expected = number | ((value: number | undefined) => boolean);

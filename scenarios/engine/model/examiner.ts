@@ -4,12 +4,12 @@
 //   after healing       every broker answers completely, and each kind of question has had values that the model knows
 //
 // It also asks as a dashboard does: the same few range queries again and again, so that the brokers answer from the steps that they keep.
-import { describeError, VedetteError } from '../../../src/core/errors.ts';
-import type { Millis } from '../../../src/core/ids.ts';
-import { createClockView } from '../../../src/streams/clock-view.ts';
+import { describeError, VedetteError } from '../../../src/core/base/errors.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
+import { createClockView } from '../../../src/streams/time/clock-view.ts';
 import type { Random } from '../../../src/streams/random.ts';
-import { repeat } from '../../../src/streams/repeat.ts';
-import { sleep } from '../../../src/streams/sleep.ts';
+import { repeat } from '../../../src/streams/time/repeat.ts';
+import { sleep } from '../../../src/streams/time/sleep.ts';
 import { pick } from '../draw.ts';
 import { type Finding, inWords, met, missed } from '../run/facts.ts';
 import type { Stage, StageBroker } from '../run/stage.ts';

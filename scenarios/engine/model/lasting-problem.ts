@@ -4,13 +4,13 @@
 //   until the problem ends   each kind of rule has one alert, which never ends
 //   after that               all of them end soon
 //   a rule with `for`        fires only when the target has reported a further problem for that time
-import type { Json } from '../../../src/actors/api/table/json.ts';
-import { VedetteError } from '../../../src/core/errors.ts';
-import type { Millis } from '../../../src/core/ids.ts';
-import { createClockView } from '../../../src/streams/clock-view.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import { VedetteError } from '../../../src/core/base/errors.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
+import { createClockView } from '../../../src/streams/time/clock-view.ts';
 import type { Random } from '../../../src/streams/random.ts';
-import { repeat } from '../../../src/streams/repeat.ts';
-import { sleep } from '../../../src/streams/sleep.ts';
+import { repeat } from '../../../src/streams/time/repeat.ts';
+import { sleep } from '../../../src/streams/time/sleep.ts';
 import { pick } from '../draw.ts';
 import type { Scenario } from '../format/scenario.ts';
 import { lookAtAlerts } from '../run/alerts.ts';

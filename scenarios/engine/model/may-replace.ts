@@ -1,5 +1,5 @@
 // A plain model of the rules of users that may replace a built-in alert. It reads the text of queries, and so shares no code with the brokers.
-import type { Json } from '../../../src/actors/api/table/json.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
 
 export interface WrittenRule {
   readonly promql?: string;

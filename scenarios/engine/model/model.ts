@@ -2,9 +2,9 @@
 // it in the most obvious way. They use nothing of the product's reader or evaluator.
 //
 // A sample that is on its way may or may not be in an answer. So whatever depends on it is unknown, and is not compared.
-import { cached } from '../../../src/core/cached.ts';
-import type { Millis } from '../../../src/core/ids.ts';
-import type { Clock } from '../../../src/streams/clock.ts';
+import { cached } from '../../../src/core/base/cached.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
+import type { Clock } from '../../../src/streams/time/clock.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 

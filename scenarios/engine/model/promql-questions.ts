@@ -1,8 +1,8 @@
 // Questions in PromQL.
-import type { MonitorClient } from '../../../src/actors/api/monitor-client.ts';
-import { VedetteError } from '../../../src/core/errors.ts';
-import type { Millis } from '../../../src/core/ids.ts';
-import { DAY_MS } from '../../../src/core/units.ts';
+import type { MonitorClient } from '../../../src/actors/base/api/monitor-client.ts';
+import { VedetteError } from '../../../src/core/base/errors.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
+import { DAY_MS } from '../../../src/core/base/text/units.ts';
 import type { Random } from '../../../src/streams/random.ts';
 import { pick } from '../draw.ts';
 import type { Range } from './aggregates.ts';

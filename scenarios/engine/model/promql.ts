@@ -1,7 +1,7 @@
 // The model's PromQL, after the documentation of Prometheus 3. There is no parser: an expression is its text and a function that evaluates
 // it at one time.
-import { cached } from '../../../src/core/cached.ts';
-import type { Millis } from '../../../src/core/ids.ts';
+import { cached } from '../../../src/core/base/cached.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
 import { average, deviation, growth, highest, lowest, sum } from './aggregates.ts';
 import { isLastKnown, type Labels, labelsText, type Sample, type Series } from './model.ts';
 

@@ -1,6 +1,6 @@
 // A question to a broker, whose answer the model can check.
-import type { MonitorClient } from '../../../src/actors/api/monitor-client.ts';
-import type { Millis } from '../../../src/core/ids.ts';
+import type { MonitorClient } from '../../../src/actors/base/api/monitor-client.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
 import type { Random } from '../../../src/streams/random.ts';
 import { pick } from '../draw.ts';
 import type { Range } from './aggregates.ts';

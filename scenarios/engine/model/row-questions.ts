@@ -1,10 +1,10 @@
 // Questions for rows, aggregates and top k.
-import type { MonitorClient } from '../../../src/actors/api/monitor-client.ts';
-import { toTimestamp } from '../../../src/actors/queries/timestamps.ts';
-import { cached } from '../../../src/core/cached.ts';
-import { VedetteError } from '../../../src/core/errors.ts';
-import type { Millis } from '../../../src/core/ids.ts';
-import { vedette } from '../../../src/core/proto.ts';
+import type { MonitorClient } from '../../../src/actors/base/api/monitor-client.ts';
+import { toTimestamp } from '../../../src/actors/query/queries/timestamps.ts';
+import { cached } from '../../../src/core/base/cached.ts';
+import { VedetteError } from '../../../src/core/base/errors.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
 import type { Random } from '../../../src/streams/random.ts';
 import { pick } from '../draw.ts';
 import { aggregate, type Aggregation, cellOf, FUNCTION_NAMES, measuredIn, type Range } from './aggregates.ts';

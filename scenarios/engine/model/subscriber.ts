@@ -1,6 +1,6 @@
 // A viewer of the dashboard that subscribes to every sample, and whose messages the model checks.
-import { cached } from '../../../src/core/cached.ts';
-import type { Millis } from '../../../src/core/ids.ts';
+import { cached } from '../../../src/core/base/cached.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
 import { startRowWatcher } from '../run/row-watcher.ts';
 import type { Stage } from '../run/stage.ts';
 import { Cells, compare, type Comparison, type Expected } from './cells.ts';

@@ -1,10 +1,10 @@
 // Listens to the sessions of agents, and tells the model what they send and what the brokers acknowledge.
-import type { MonitorClient } from '../../../src/actors/api/monitor-client.ts';
-import { hashOf } from '../../../src/actors/shard/schema-hash.ts';
-import { cached } from '../../../src/core/cached.ts';
-import { vedette } from '../../../src/core/proto.ts';
-import { DeltaReader } from '../../../src/core/row-deltas.ts';
-import { pack, seriesFromProto } from '../../../src/core/series-codec.ts';
+import type { MonitorClient } from '../../../src/actors/base/api/monitor-client.ts';
+import { hashOf } from '../../../src/actors/base/stores/schema-hash.ts';
+import { cached } from '../../../src/core/base/cached.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { DeltaReader } from '../../../src/core/data/model/row-deltas.ts';
+import { pack, seriesFromProto } from '../../../src/core/data/model/series-codec.ts';
 import type { Stage } from '../run/stage.ts';
 import type { Model, SentSample, SeriesName } from './model.ts';
 

@@ -8,13 +8,13 @@
 //      A less urgent one that began over three minutes earlier does neither.
 //   4. A job that has called with a failure is told even after its alert has ended.
 //   5. A step with `raises` makes that alert fire anew.
-import type { Json } from '../../../src/actors/api/table/json.ts';
-import type { Millis } from '../../../src/core/ids.ts';
-import { hostIdFrom } from '../../../src/core/instances.ts';
-import { parseSelector } from '../../../src/core/names.ts';
-import { durationOf, MINUTE_MS } from '../../../src/core/units.ts';
-import { createClockView } from '../../../src/streams/clock-view.ts';
-import { sleep } from '../../../src/streams/sleep.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
+import { hostIdFrom } from '../../../src/core/base/instances.ts';
+import { parseSelector } from '../../../src/core/data/model/names.ts';
+import { durationOf, MINUTE_MS } from '../../../src/core/base/text/units.ts';
+import { createClockView } from '../../../src/streams/time/clock-view.ts';
+import { sleep } from '../../../src/streams/time/sleep.ts';
 import type { Scenario } from '../format/scenario.ts';
 import { type Arrival, LOOK_MS, type Look, lookAtAlerts, managerId } from '../run/alerts.ts';
 import { counted, type Facts, type Finding, inWords, met, missed } from '../run/facts.ts';

@@ -1,12 +1,12 @@
 // A plain model of the receivers that choose an alert. It shares only parsers with the brokers, and does not judge what it does not know.
-import type { Json } from '../../../src/actors/api/table/json.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
 import { parseRouteTree, TREE_NAME, type TreeRoute } from '../../../src/core/alerts/alertmanager/route-tree.ts';
 import { parseInhibition } from '../../../src/core/alerts/inhibitions/inhibition.ts';
-import { type LabelMatcher, parseMatchers } from '../../../src/core/alerts/matchers.ts';
-import type { Weekly } from '../../../src/core/alerts/weekly.ts';
-import { cached } from '../../../src/core/cached.ts';
-import type { Millis } from '../../../src/core/ids.ts';
-import { DAY_MS, durationOf, MINUTE_MS } from '../../../src/core/units.ts';
+import { type LabelMatcher, parseMatchers } from '../../../src/core/alerts/send/matchers.ts';
+import type { Weekly } from '../../../src/core/alerts/send/weekly.ts';
+import { cached } from '../../../src/core/base/cached.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
+import { DAY_MS, durationOf, MINUTE_MS } from '../../../src/core/base/text/units.ts';
 import type { Scenario } from '../format/scenario.ts';
 import type { Look } from '../run/alerts.ts';
 

@@ -1,10 +1,10 @@
 // The receivers of alerts during a run. One checks that each notification arrives once; the other can be crashed. A scenario
 // may add its own receivers and rules.
-import type { Json } from '../../../src/actors/api/table/json.ts';
-import type { Millis } from '../../../src/core/ids.ts';
-import { cached } from '../../../src/core/cached.ts';
-import { describeError, VedetteError } from '../../../src/core/errors.ts';
-import { repeat } from '../../../src/streams/repeat.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
+import { cached } from '../../../src/core/base/cached.ts';
+import { describeError, VedetteError } from '../../../src/core/base/errors.ts';
+import { repeat } from '../../../src/streams/time/repeat.ts';
 import type { Scenario } from '../format/scenario.ts';
 import { targetsOf } from '../format/steps.ts';
 import type { Effect, Stage } from './stage.ts';

@@ -1,5 +1,5 @@
 // Makes the clocks of processes wrong.
-import type { ClockView } from '../../../src/streams/clock-view.ts';
+import type { ClockView } from '../../../src/streams/time/clock-view.ts';
 import type { Effect, ResolvedFault } from './stage.ts';
 
 export function disturbClocks(

@@ -1,9 +1,9 @@
 // Checks every 250 ms whether all shards have their replicas, and how replicas, samples, agents and rows in memory are spread over the brokers.
-import type { ClusterStatus } from '../../../src/actors/api/admin-service.ts';
-import type { Millis } from '../../../src/core/ids.ts';
+import type { ClusterStatus } from '../../../src/actors/base/api/admin-service.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
 import type { ClusterSample, Facts } from './facts.ts';
 import { askStatus, type Stage, type StageBroker } from './stage.ts';
-import { sleep } from '../../../src/streams/sleep.ts';
+import { sleep } from '../../../src/streams/time/sleep.ts';
 
 const EVERY_MS: Millis = 250;
 

@@ -2,13 +2,13 @@
 // one request at a time, again and again until it is answered.
 import protobuf from 'protobufjs/minimal.js';
 import SnappyJS from 'snappyjs';
-import { cached } from '../../../src/core/cached.ts';
-import type { Millis } from '../../../src/core/ids.ts';
-import { hostIdFrom } from '../../../src/core/instances.ts';
-import { createClockView } from '../../../src/streams/clock-view.ts';
+import { cached } from '../../../src/core/base/cached.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
+import { hostIdFrom } from '../../../src/core/base/instances.ts';
+import { createClockView } from '../../../src/streams/time/clock-view.ts';
 import type { Random } from '../../../src/streams/random.ts';
-import { repeat } from '../../../src/streams/repeat.ts';
-import { sleep } from '../../../src/streams/sleep.ts';
+import { repeat } from '../../../src/streams/time/repeat.ts';
+import { sleep } from '../../../src/streams/time/sleep.ts';
 import { pick } from '../draw.ts';
 import type { Scenario } from '../format/scenario.ts';
 import { isNumber, type Labels, type Model, type SentSample, type SeriesName } from '../model/model.ts';

@@ -1,5 +1,5 @@
 // The evidence for and against each expectation, collected during a run.
-import type { Millis } from '../../../src/core/ids.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
 import type { Scenario } from '../format/scenario.ts';
 import type { Step } from '../format/steps.ts';
 import type { Allowances } from '../model/subscriber.ts';

@@ -1,7 +1,7 @@
 // Begins the faults of a scenario. Words such as `leader` are resolved at that moment.
-import { describeError } from '../../../src/core/errors.ts';
-import type { HostId, Millis } from '../../../src/core/ids.ts';
-import { shardOf } from '../../../src/core/placement.ts';
+import { describeError } from '../../../src/core/base/errors.ts';
+import type { HostId, Millis } from '../../../src/core/base/ids.ts';
+import { shardOf } from '../../../src/core/data/cluster/placement.ts';
 import type { Random } from '../../../src/streams/random.ts';
 import { type Step, type StepOf, targetsOf, valueAfter } from '../format/steps.ts';
 import { type LinkTarget, type Target } from '../format/targets.ts';

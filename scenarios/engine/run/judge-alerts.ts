@@ -1,11 +1,11 @@
 // Expectations about the alerts that receivers got (alerts.ts).
-import type { Json } from '../../../src/actors/api/table/json.ts';
-import type { Millis } from '../../../src/core/ids.ts';
-import { instanceName } from '../../../src/core/instances.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
+import { instanceName } from '../../../src/core/base/instances.ts';
 import { membersOf } from '../../../src/core/alerts/on-call/rotation.ts';
-import { routeOf } from '../../../src/core/alerts/routing.ts';
-import { limits } from '../../../src/core/limits.ts';
-import { durationOf, MINUTE_MS } from '../../../src/core/units.ts';
+import { routeOf } from '../../../src/core/alerts/send/routing.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { durationOf, MINUTE_MS } from '../../../src/core/base/text/units.ts';
 import type { ExpectationOf } from '../format/expectations.ts';
 import { findReceiver } from '../format/alerts.ts';
 import type { Scenario } from '../format/scenario.ts';

@@ -1,8 +1,8 @@
 // Expectations about data: compares the rows that the agents sampled with the answers of the cluster. The evidence calls a row a "sample".
-import type { HostId, Millis } from '../../../src/core/ids.ts';
-import { toTimestamp } from '../../../src/actors/queries/timestamps.ts';
-import { createClockView } from '../../../src/streams/clock-view.ts';
-import { vedette } from '../../../src/core/proto.ts';
+import type { HostId, Millis } from '../../../src/core/base/ids.ts';
+import { toTimestamp } from '../../../src/actors/query/queries/timestamps.ts';
+import { createClockView } from '../../../src/streams/time/clock-view.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
 import type { ExpectationOf } from '../format/expectations.ts';
 import { describeContradiction, findContradiction } from '../sim/checks/linearizable.ts';
 import { METRIC, type Row, type ScenarioHost, valueOf } from './agents.ts';

@@ -1,8 +1,8 @@
 // Expectations about the behaviour of brokers and hosts, from the changes of their statecharts.
-import type { Millis } from '../../../src/core/ids.ts';
-import { limits } from '../../../src/core/limits.ts';
-import { compileGlob } from '../../../src/core/names.ts';
-import { isOwnHost } from '../../../src/core/own-hosts.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { compileGlob } from '../../../src/core/data/model/names.ts';
+import { isOwnHost } from '../../../src/core/data/model/own-hosts.ts';
 import type { ExpectationOf } from '../format/expectations.ts';
 import {
   beginOf,

@@ -1,6 +1,6 @@
 // The expectation about the samples of the targets that the agents share (scraped.ts).
-import type { Json } from '../../../src/actors/api/table/json.ts';
-import type { Millis } from '../../../src/core/ids.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
 import type { ExpectationOf } from '../format/expectations.ts';
 import { counted, type Facts, type Finding, inWords, met, missed } from './facts.ts';
 import { ask } from './judge-data.ts';

@@ -1,5 +1,5 @@
 // Checks the expectations of a scenario against what happened in its run.
-import { describeError } from '../../../src/core/errors.ts';
+import { describeError } from '../../../src/core/base/errors.ts';
 import { type Expectation, stepNameOf } from '../format/expectations.ts';
 import { alertsTold } from '../model/told-or-named.ts';
 import { beginOf, endOf, type Facts, type Finding, type Mark, missed } from './facts.ts';

@@ -1,13 +1,13 @@
 // The fault `load`: sends rows of made-up hosts, as an agent does, or queries.
-import { type BrokerLink, openBrokerLink } from '../../../src/actors/agent/broker-link.ts';
-import { toTimestamp } from '../../../src/actors/queries/timestamps.ts';
-import { describeError, VedetteError } from '../../../src/core/errors.ts';
-import type { SeriesDefinition } from '../../../src/core/frame.ts';
-import type { AgentId, Millis } from '../../../src/core/ids.ts';
-import { vedette } from '../../../src/core/proto.ts';
-import { pack, seriesToProto } from '../../../src/core/series-codec.ts';
-import { createClockView } from '../../../src/streams/clock-view.ts';
-import { createInspector } from '../../../src/streams/inspector.ts';
+import { type BrokerLink, openBrokerLink } from '../../../src/actors/agent/link/broker-link.ts';
+import { toTimestamp } from '../../../src/actors/query/queries/timestamps.ts';
+import { describeError, VedetteError } from '../../../src/core/base/errors.ts';
+import type { SeriesDefinition } from '../../../src/core/data/model/frame.ts';
+import type { AgentId, Millis } from '../../../src/core/base/ids.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { pack, seriesToProto } from '../../../src/core/data/model/series-codec.ts';
+import { createClockView } from '../../../src/streams/time/clock-view.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
 import type { Random } from '../../../src/streams/random.ts';
 import type { StepOf } from '../format/steps.ts';
 import { METRIC } from './agents.ts';

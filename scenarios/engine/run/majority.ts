@@ -1,5 +1,5 @@
 // Finds the times in which the faults left no broker that runs and reaches a majority of the brokers.
-import type { Millis } from '../../../src/core/ids.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
 import type { ResolvedFault, Stage, StageBroker } from './stage.ts';
 
 const STOPPING: readonly string[] = ['crash', 'stop', 'pause', 'wipe', 'corrupt', 'hang'];

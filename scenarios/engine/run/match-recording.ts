@@ -1,5 +1,5 @@
 // Makes a recording agree with the report of its run: both count from the same moment, and it has the failed expectations.
-import type { Recording } from '../../../src/actors/inspector/recording.ts';
+import type { Recording } from '../../../src/actors/base/inspector/recording.ts';
 import type { Report } from './report.ts';
 
 export function matchRecording(recording: Recording, report: Report): Recording {

@@ -1,13 +1,13 @@
 // Reads the newest row of a few hosts again and again, from any broker. Together with the writes of the agents, the reads form a history
 // that must be linearizable.
-import { VedetteError } from '../../../src/core/errors.ts';
-import { vedette } from '../../../src/core/proto.ts';
-import { createClockView } from '../../../src/streams/clock-view.ts';
+import { VedetteError } from '../../../src/core/base/errors.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { createClockView } from '../../../src/streams/time/clock-view.ts';
 import type { Random } from '../../../src/streams/random.ts';
 import type { Operation } from '../sim/checks/linearizable.ts';
 import { METRIC, type ScenarioHost } from './agents.ts';
 import type { Stage } from './stage.ts';
-import { sleep } from '../../../src/streams/sleep.ts';
+import { sleep } from '../../../src/streams/time/sleep.ts';
 
 export interface Reader {
   stop(): void;

@@ -1,5 +1,5 @@
 // The values of a made-up service, as untidy as the scenario asks. Each of its pods has a counter of jobs, and the length of a queue.
-import type { Millis } from '../../../src/core/ids.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
 import type { Random } from '../../../src/streams/random.ts';
 import { pick } from '../draw.ts';
 import type { Quirk, Workload } from '../format/workload.ts';

@@ -1,5 +1,5 @@
 // Writes the report of a run: as JSON, as text, and as JUnit XML.
-import type { Millis } from '../../../src/core/ids.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
 import { counted, inWords } from './facts.ts';
 import type { Stage } from './stage.ts';
 

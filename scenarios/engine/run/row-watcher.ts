@@ -1,5 +1,5 @@
 // Subscribes to rows through the dashboard, and records what arrives. After a broken connection, it continues from the last cursor.
-import type { Millis } from '../../../src/core/ids.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
 import { METRIC } from './agents.ts';
 import type { Stage, Viewer } from './stage.ts';
 

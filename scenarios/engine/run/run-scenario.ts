@@ -3,10 +3,10 @@
 //   cluster ready ─▶ hosts report ─▶ steps begin and end ─▶ everything is healed ─▶ all is acknowledged ─▶ expectations are judged
 import { createHash } from 'node:crypto';
 import { merge, Subject } from 'rxjs';
-import type { Recorder } from '../../../src/actors/inspector/recorder.ts';
-import { describeError, VedetteError } from '../../../src/core/errors.ts';
-import type { Millis } from '../../../src/core/ids.ts';
-import { compileGlob } from '../../../src/core/names.ts';
+import type { Recorder } from '../../../src/actors/base/inspector/recorder.ts';
+import { describeError, VedetteError } from '../../../src/core/base/errors.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
+import { compileGlob } from '../../../src/core/data/model/names.ts';
 import { createRandom, type Random } from '../../../src/streams/random.ts';
 import type { ExpectationName } from '../format/expectations.ts';
 import type { Scenario } from '../format/scenario.ts';
@@ -31,7 +31,7 @@ import { type ExpectationReport, type FaultReport, type Report, verdictOf } from
 import type { Effect, MachineChange, Stage } from './stage.ts';
 import { surprisesOf } from './surprises.ts';
 import { createTimeline, isIn } from './timeline.ts';
-import { sleep } from '../../../src/streams/sleep.ts';
+import { sleep } from '../../../src/streams/time/sleep.ts';
 import { eventually } from './waiting.ts';
 
 const READY_MS = 120_000;

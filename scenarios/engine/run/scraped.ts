@@ -1,8 +1,8 @@
 // The targets that the agents of a scenario share. Agents run in this process on either stage, so the targets are always in memory.
-import type { ConfigPorts } from '../../../src/actors/agent/scrape/config-ports.ts';
-import { watchConfig } from '../../../src/actors/agent/scrape/config-targets.ts';
-import { type ScraperPorts, startScraper } from '../../../src/actors/agent/scrape/scraper.ts';
-import { type TargetSyncPorts, withTargetSync } from '../../../src/actors/agent/scrape/target-sync.ts';
+import type { ConfigPorts } from '../../../src/actors/agent/watch/scrape/config-ports.ts';
+import { watchConfig } from '../../../src/actors/agent/watch/scrape/config-targets.ts';
+import { type ScraperPorts, startScraper } from '../../../src/actors/agent/watch/scrape/scraper.ts';
+import { type TargetSyncPorts, withTargetSync } from '../../../src/actors/agent/watch/scrape/target-sync.ts';
 import type { Workload } from '../format/workload.ts';
 
 type AgentPorts = Omit<ScraperPorts, 'targets' | 'fetchPage' | 'intervalMs'> & Omit<TargetSyncPorts, 'group'>;

@@ -1,8 +1,8 @@
 // The fault `series`: a Prometheus sends a series by remote write. Of several steps about one series, the latest counts.
-import type { Millis } from '../../../src/core/ids.ts';
-import { parseSelector } from '../../../src/core/names.ts';
-import { createClockView } from '../../../src/streams/clock-view.ts';
-import { repeat } from '../../../src/streams/repeat.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
+import { parseSelector } from '../../../src/core/data/model/names.ts';
+import { createClockView } from '../../../src/streams/time/clock-view.ts';
+import { repeat } from '../../../src/streams/time/repeat.ts';
 import { type StepOf, valueAfter } from '../format/steps.ts';
 import type { SentSample } from '../model/model.ts';
 import { encodeWrite } from './exporters.ts';

@@ -1,11 +1,11 @@
 // The checks of a scenario, and their services. Agents run in this process on either stage, so the services are always in memory.
-import type { Json } from '../../../src/actors/api/table/json.ts';
-import { boundsOf } from '../../../src/core/checks/expect.ts';
-import type { Probe } from '../../../src/core/checks/probe.ts';
-import { VedetteError } from '../../../src/core/errors.ts';
-import { DAY_MS } from '../../../src/core/units.ts';
-import type { Clock } from '../../../src/streams/clock.ts';
-import { sleep } from '../../../src/streams/sleep.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import { boundsOf } from '../../../src/core/features/checks/expect.ts';
+import type { Probe } from '../../../src/core/features/checks/probe.ts';
+import { VedetteError } from '../../../src/core/base/errors.ts';
+import { DAY_MS } from '../../../src/core/base/text/units.ts';
+import type { Clock } from '../../../src/streams/time/clock.ts';
+import { sleep } from '../../../src/streams/time/sleep.ts';
 import type { Scenario } from '../format/scenario.ts';
 import type { StepOf } from '../format/steps.ts';
 import { createMemoryProbe, type MemoryService } from '../world/memory-probes.ts';

@@ -1,14 +1,14 @@
 // The interface between a scenario and the cluster in which it runs. There are two stages: the simulated world, and real processes.
-import type { ClusterStatus } from '../../../src/actors/api/admin-service.ts';
-import type { MonitorClient } from '../../../src/actors/api/monitor-client.ts';
+import type { ClusterStatus } from '../../../src/actors/base/api/admin-service.ts';
+import type { MonitorClient } from '../../../src/actors/base/api/monitor-client.ts';
 import type { FetchJson } from '../../../src/actors/dashboard/cluster-routes.ts';
-import type { DiskFault } from '../../../src/actors/faults/disk-faults.ts';
-import type { ActiveFault, LinksFault } from '../../../src/actors/faults/link-faults.ts';
-import type { RowStore } from '../../../src/actors/redis/row-store.ts';
+import type { DiskFault } from '../../../src/actors/base/faults/disk-faults.ts';
+import type { ActiveFault, LinksFault } from '../../../src/actors/base/faults/link-faults.ts';
+import type { RowStore } from '../../../src/actors/storage/redis/row-store.ts';
 import type { Observable } from 'rxjs';
-import type { Millis } from '../../../src/core/ids.ts';
-import type { Clock } from '../../../src/streams/clock.ts';
-import type { ClockView } from '../../../src/streams/clock-view.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
+import type { Clock } from '../../../src/streams/time/clock.ts';
+import type { ClockView } from '../../../src/streams/time/clock-view.ts';
 import type { StepOf } from '../format/steps.ts';
 
 export interface StageBroker {

@@ -1,6 +1,6 @@
 // Starves a broker of processor time: it is frozen again and again, and runs only for a moment in between.
-import type { Millis } from '../../../src/core/ids.ts';
-import type { Timer } from '../../../src/streams/clock.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
+import type { Timer } from '../../../src/streams/time/clock.ts';
 import type { Random } from '../../../src/streams/random.ts';
 import type { Effect, Stage } from './stage.ts';
 

@@ -1,5 +1,5 @@
 // Trouble that the report mentions even if no expectation asks for it.
-import type { Millis } from '../../../src/core/ids.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
 import { counted, type Facts, inWords } from './facts.ts';
 import { brokerOf } from './timeline.ts';
 

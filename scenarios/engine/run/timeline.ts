@@ -1,6 +1,6 @@
 // Records the states of all statecharts during a run.
-import type { Clock } from '../../../src/streams/clock.ts';
-import { type Inspector, withTerm } from '../../../src/streams/inspector.ts';
+import type { Clock } from '../../../src/streams/time/clock.ts';
+import { type Inspector, withTerm } from '../../../src/streams/charts/inspector.ts';
 import type { MachineChange } from './stage.ts';
 
 export interface Timeline {

@@ -1,6 +1,6 @@
 // The fault `subscriber`: viewers of the dashboard that read slowly, or that all reconnect at the same time.
-import type { Millis } from '../../../src/core/ids.ts';
-import { repeat } from '../../../src/streams/repeat.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
+import { repeat } from '../../../src/streams/time/repeat.ts';
 import type { StepOf } from '../format/steps.ts';
 import { type RowWatcher, startRowWatcher } from './row-watcher.ts';
 import type { Effect, Stage } from './stage.ts';

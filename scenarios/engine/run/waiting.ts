@@ -1,6 +1,6 @@
-import type { Millis } from '../../../src/core/ids.ts';
-import type { Clock } from '../../../src/streams/clock.ts';
-import { sleep } from '../../../src/streams/sleep.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
+import type { Clock } from '../../../src/streams/time/clock.ts';
+import { sleep } from '../../../src/streams/time/sleep.ts';
 
 /** Returns whether the condition became true in time. */
 export async function eventually(

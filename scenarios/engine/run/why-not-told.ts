@@ -1,19 +1,19 @@
 // Says why a receiver did not get an alert: the stage that stopped it, or the values that its rule saw.
-import { placeOf } from '../../../src/actors/alerts/promql-values.ts';
-import { ownerOf, ruleSamples } from '../../../src/actors/alerts/rule-samples.ts';
-import type { QueryPool } from '../../../src/actors/api/query-client.ts';
-import type { Json } from '../../../src/actors/api/table/json.ts';
-import { levelOf, worseOf } from '../../../src/core/alerts/level.ts';
-import { exprOf, partsOf } from '../../../src/core/alerts/parsed-query.ts';
-import { parseStoredRule, type Rule, THRESHOLD_NONE } from '../../../src/core/alerts/rule.ts';
-import { unitOf } from '../../../src/core/alerts/text.ts';
-import { didYouMean } from '../../../src/core/did-you-mean.ts';
-import { describeError } from '../../../src/core/errors.ts';
-import type { Millis } from '../../../src/core/ids.ts';
-import { instanceName } from '../../../src/core/instances.ts';
-import type { Expr } from '../../../src/core/promql/syntax.ts';
-import { durationText } from '../../../src/core/units.ts';
-import { createClockView } from '../../../src/streams/clock-view.ts';
+import { placeOf } from '../../../src/actors/alerts/read/promql-values.ts';
+import { ownerOf, ruleSamples } from '../../../src/actors/alerts/read/rule-samples.ts';
+import type { QueryPool } from '../../../src/actors/base/api/query-client.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import { levelOf, worseOf } from '../../../src/core/alerts/judge/level.ts';
+import { exprOf, partsOf } from '../../../src/core/alerts/rules/parsed-query.ts';
+import { parseStoredRule, type Rule, THRESHOLD_NONE } from '../../../src/core/alerts/rules/rule.ts';
+import { unitOf } from '../../../src/core/alerts/rules/text.ts';
+import { didYouMean } from '../../../src/core/base/text/did-you-mean.ts';
+import { describeError } from '../../../src/core/base/errors.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
+import { instanceName } from '../../../src/core/base/instances.ts';
+import type { Expr } from '../../../src/core/data/promql/syntax.ts';
+import { durationText } from '../../../src/core/base/text/units.ts';
+import { createClockView } from '../../../src/streams/time/clock-view.ts';
 import { type Facts, inWords } from './facts.ts';
 
 const STEPS_MAX = 100;

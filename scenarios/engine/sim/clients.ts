@@ -1,8 +1,8 @@
 // The clients of one group. Ordinary ones send a read or a burst of proposals, usually to the presumed leader, and wait for the answers.
 // Polling ones only read, each at one fixed member.
-import type { BrokerId, LogIndex, Millis } from '../../../src/core/ids.ts';
+import type { BrokerId, LogIndex, Millis } from '../../../src/core/base/ids.ts';
 import type { Random } from '../../../src/streams/random.ts';
-import type { VirtualClock } from '../../../src/streams/virtual-clock.ts';
+import type { VirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 import type { GroupChecker } from './checks/checker.ts';
 import type { WorkloadOptions } from './options.ts';
 import { encodeProposal } from './payload.ts';

@@ -1,12 +1,12 @@
 // The simulated cluster: its processes, and the network and connections between them.
-import type { Recorder } from '../../../src/actors/inspector/recorder.ts';
-import type { BrokerId, GroupId, Millis } from '../../../src/core/ids.ts';
-import { parseBrokerId, shardGroup } from '../../../src/core/ids.ts';
+import type { Recorder } from '../../../src/actors/base/inspector/recorder.ts';
+import type { BrokerId, GroupId, Millis } from '../../../src/core/base/ids.ts';
+import { parseBrokerId, shardGroup } from '../../../src/core/base/ids.ts';
 import type { BrokerHeartbeat, RaftEnvelope } from '../../../src/streams/envelope.ts';
-import { createInspector } from '../../../src/streams/inspector.ts';
-import { seenType } from '../../../src/streams/message-log.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { seenType } from '../../../src/streams/charts/message-log.ts';
 import type { Random } from '../../../src/streams/random.ts';
-import type { VirtualClock } from '../../../src/streams/virtual-clock.ts';
+import type { VirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 import { createGroupChecker, type GroupChecker } from './checks/checker.ts';
 import { createLogOverDisk } from './storage/log-over-disk.ts';
 import { createMemoryStore } from './storage/memory-store.ts';

@@ -1,5 +1,5 @@
 // Draws the faults of a run from its seed. For each kind of fault there is a recipe.
-import type { Millis } from '../../../src/core/ids.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
 import { createRandom, type Random } from '../../../src/streams/random.ts';
 import {
   type AnyFaultKind as AnyKind,

@@ -2,10 +2,10 @@
 // repeated, rewound, and saved as a scenario file that gives the same run.
 //
 // One run at a time: runs share memory (arena.ts).
-import type { Recorder } from '../../../src/actors/inspector/recorder.ts';
-import type { Millis } from '../../../src/core/ids.ts';
+import type { Recorder } from '../../../src/actors/base/inspector/recorder.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
 import { createRandom } from '../../../src/streams/random.ts';
-import { createVirtualClock } from '../../../src/streams/virtual-clock.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 import { beginRun } from './arena.ts';
 import { createClients } from './clients.ts';
 import { createCluster } from './cluster.ts';

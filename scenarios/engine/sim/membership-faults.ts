@@ -1,6 +1,6 @@
 // Membership changes and leadership transfers. They are requested from the current leader, based on the configuration that it knows.
 import { type Configuration, type MembershipTarget, votersOf } from '../../../src/machines/raft/membership.ts';
-import type { BrokerId, Millis } from '../../../src/core/ids.ts';
+import type { BrokerId, Millis } from '../../../src/core/base/ids.ts';
 import type { Cluster } from './cluster.ts';
 import { isQuorumThroughout } from './checks/quorums.ts';
 import type { MembershipFault } from './schedule.ts';

@@ -1,8 +1,8 @@
 // Starts the faults of a schedule at their times, ends them when they are over, and counts the operations that each one affected. A fault
 // that affected nothing has tested nothing.
-import type { Millis } from '../../../src/core/ids.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
 import type { Random } from '../../../src/streams/random.ts';
-import type { VirtualClock } from '../../../src/streams/virtual-clock.ts';
+import type { VirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 import type { Cluster } from './cluster.ts';
 import type { SimProcess } from './process.ts';
 import type { DiskTrouble } from './storage/store.ts';

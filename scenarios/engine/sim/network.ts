@@ -1,8 +1,8 @@
 // The simulated network. Every pair of members has a link in each direction, which may lose, duplicate, delay and reorder messages. Faults of
 // the schedule are applied to links, several at a time, and count the messages they affect. Messages of a dead process still arrive.
-import type { Millis } from '../../../src/core/ids.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
 import type { Random } from '../../../src/streams/random.ts';
-import type { VirtualClock } from '../../../src/streams/virtual-clock.ts';
+import type { VirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 import type { NetworkOptions } from './options.ts';
 import type { LinkChange } from './schedule.ts';
 

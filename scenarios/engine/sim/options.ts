@@ -1,8 +1,8 @@
 // The options of a run, all drawn from its seed ("swarm testing": Groce et al., 2012; TigerBeetle's VOPR). Each run has its own cluster, its
 // own faults and its own probabilities, and leaves many kinds of faults out. Similar runs find similar bugs, and a fault that always occurs
 // hides what happens without it.
-import type { Millis } from '../../../src/core/ids.ts';
-import type { SnapshotLimits } from '../../../src/core/limits.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
+import type { SnapshotLimits } from '../../../src/core/base/limits.ts';
 import { createRandom, type Random } from '../../../src/streams/random.ts';
 
 export interface NetworkOptions {

@@ -1,8 +1,8 @@
 // Bugs planted on purpose, to prove that the simulator finds them and that each rule is needed. They are well-known mistakes in Raft
 // implementations. They are added around the real code, never in it.
 // To add one, change a port of a member (planted/planted.ts lists them) or a decision of its chart (planted/chart.ts), and name the bug
-// here. `node --import tsx scenarios/engine/sim/main.ts 1..300 --outcomes --bug NAME` finds a seed for test/sim/planted.test.ts.
-import { parseBrokerId } from '../../../src/core/ids.ts';
+// here. `node --import tsx scenarios/engine/sim/main.ts 1..300 --outcomes --bug NAME` finds a seed for test/sim/scenarios/planted.test.ts.
+import { parseBrokerId } from '../../../src/core/base/ids.ts';
 import type { SimOptions } from './options.ts';
 import * as commits from './planted/commits.ts';
 import type { Planted } from './planted/planted.ts';

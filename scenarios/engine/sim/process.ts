@@ -3,23 +3,23 @@
 // run of one callback.
 //
 //   every callback of the process ─▶ turn ─▶ its messages are sent ─▶ the checkers run
-import { createBrokerHeartbeats, type BrokerHeartbeats } from '../../../src/actors/peers/broker-heartbeats.ts';
+import { createBrokerHeartbeats, type BrokerHeartbeats } from '../../../src/actors/cluster/peers/broker-heartbeats.ts';
 import { handOver } from '../../../src/actors/broker/handover.ts';
-import type { RaftGroupOptions } from '../../../src/actors/raft/options.ts';
-import { createRaftGroup } from '../../../src/actors/raft/create-raft-group.ts';
-import type { RaftGroup } from '../../../src/actors/raft/raft-group.ts';
-import type { LogStore, RecoveredGroup } from '../../../src/actors/stores/log-store.ts';
-import { VedetteError } from '../../../src/core/errors.ts';
-import type { BrokerId, GroupId, Millis } from '../../../src/core/ids.ts';
+import type { RaftGroupOptions } from '../../../src/actors/cluster/raft/options.ts';
+import { createRaftGroup } from '../../../src/actors/cluster/raft/create-raft-group.ts';
+import type { RaftGroup } from '../../../src/actors/cluster/raft/raft-group.ts';
+import type { LogStore, RecoveredGroup } from '../../../src/actors/base/stores/log/log-store.ts';
+import { VedetteError } from '../../../src/core/base/errors.ts';
+import type { BrokerId, GroupId, Millis } from '../../../src/core/base/ids.ts';
 import { Channel, routeBy } from '../../../src/streams/channel.ts';
-import type { Clock } from '../../../src/streams/clock.ts';
-import { type ClockView, createClockView } from '../../../src/streams/clock-view.ts';
+import type { Clock } from '../../../src/streams/time/clock.ts';
+import { type ClockView, createClockView } from '../../../src/streams/time/clock-view.ts';
 import type { BrokerHeartbeat, RaftEnvelope } from '../../../src/streams/envelope.ts';
-import type { Inspector } from '../../../src/streams/inspector.ts';
+import type { Inspector } from '../../../src/streams/charts/inspector.ts';
 import type { Random } from '../../../src/streams/random.ts';
 import type { SnapshotMessage } from '../../../src/streams/snapshot-message.ts';
 import type { Wire } from '../../../src/streams/wire.ts';
-import type { VirtualClock } from '../../../src/streams/virtual-clock.ts';
+import type { VirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 import { type AwaitCrash, createAwaits } from './awaits.ts';
 import type { GroupChecker } from './checks/checker.ts';
 import type { Planted } from './planted.ts';

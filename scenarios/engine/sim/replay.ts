@@ -1,5 +1,5 @@
 // Runs a scenario and reports the result, as a timeline for people and as an object for programs.
-import type { Recorder } from '../../../src/actors/inspector/recorder.ts';
+import type { Recorder } from '../../../src/actors/base/inspector/recorder.ts';
 import { type PlantedBug, plantedBugs } from './planted.ts';
 import { step as stepFields } from './schedule-fields.ts';
 import { memberName, type Step } from './schedule.ts';

@@ -1,5 +1,5 @@
 // Describes runs for people.
-import { invalidArgument } from '../../../src/core/errors.ts';
+import { invalidArgument } from '../../../src/core/base/errors.ts';
 import type { FaultResult } from './nemesis.ts';
 import type { Step } from './schedule.ts';
 import type { SimResult } from './simulation.ts';

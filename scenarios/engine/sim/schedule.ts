@@ -2,7 +2,7 @@
 // run begins, or read from a file. The run depends only on its options and its schedule, so it can be repeated, shortened and saved.
 //
 // A target may depend on the state, such as "the leader". It is resolved when the fault begins.
-import type { Millis } from '../../../src/core/ids.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
 
 /** Members and groups are numbered from 0. Group 0 is the control group. */
 export type Target =

@@ -2,7 +2,7 @@
 // messages. A lost message is not sent again, but later ones still arrive. Duplicates are dropped, and messages that arrive too early
 // wait for the ones before them.
 import { type Carry, createMemoryWirePair, type MemoryWirePair } from '../../../src/streams/memory-wire.ts';
-import type { VirtualClock } from '../../../src/streams/virtual-clock.ts';
+import type { VirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 import type { Network } from './network.ts';
 
 /** @param a and b are the numbers of the two members. If the network loses a close, the other end keeps waiting, as in reality. */

@@ -1,7 +1,7 @@
 // Runs one simulation. Everything depends only on the options and the schedule, which are drawn from the seed unless they are given.
-import type { Recorder } from '../../../src/actors/inspector/recorder.ts';
+import type { Recorder } from '../../../src/actors/base/inspector/recorder.ts';
 import { createRandom } from '../../../src/streams/random.ts';
-import { createVirtualClock } from '../../../src/streams/virtual-clock.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 import { beginRun } from './arena.ts';
 import { createClients } from './clients.ts';
 import { createCluster } from './cluster.ts';

@@ -1,7 +1,7 @@
 // Records the events of a run: a hash of all of them (runs with equal hashes did the same), and the last ones as text.
 //
 //   time ms  member  group  event        about  the numbers of the event
-import type { VirtualClock } from '../../../src/streams/virtual-clock.ts';
+import type { VirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 /** Each event with the names of its numbers. `about` is another member. */
 const EVENTS = {

@@ -1,10 +1,10 @@
 // The connections between simulated brokers: one for messages of peers, one for each snapshot.
 import type { BrokerPorts } from '../../../src/actors/broker/broker.ts';
-import { faultyWire } from '../../../src/actors/faults/faulty-wire.ts';
-import type { LinkFaults } from '../../../src/actors/faults/link-faults.ts';
+import { faultyWire } from '../../../src/actors/base/faults/faulty-wire.ts';
+import type { LinkFaults } from '../../../src/actors/base/faults/link-faults.ts';
 import { Subject } from 'rxjs';
-import type { Clock } from '../../../src/streams/clock.ts';
-import type { ClockView } from '../../../src/streams/clock-view.ts';
+import type { Clock } from '../../../src/streams/time/clock.ts';
+import type { ClockView } from '../../../src/streams/time/clock-view.ts';
 import type { PeerMessage } from '../../../src/streams/envelope.ts';
 import { createMemoryWirePair } from '../../../src/streams/memory-wire.ts';
 import type { SnapshotMessage } from '../../../src/streams/snapshot-message.ts';

@@ -1,5 +1,5 @@
 // Damages a broker's log at rest, as a failing disk does.
-import type { Disk } from '../../../src/actors/stores/disk.ts';
+import type { Disk } from '../../../src/actors/base/stores/disk/disk.ts';
 import type { Random } from '../../../src/streams/random.ts';
 
 /** Flips a bit in the newest segment that is not empty. The broker must be down. Returns false if there is nothing to damage. */

@@ -1,18 +1,18 @@
 // Creates a world (world.ts): real brokers on simulated machines, in virtual time.
 import { brokerRoutes } from '../../../src/actors/broker/broker-routes.ts';
-import { compilePath } from '../../../src/actors/api/http-path.ts';
-import { isReply } from '../../../src/actors/api/http-route.ts';
+import { compilePath } from '../../../src/actors/base/api/http-path.ts';
+import { isReply } from '../../../src/actors/base/api/http-route.ts';
 import type { FetchJson } from '../../../src/actors/dashboard/cluster-routes.ts';
-import { faultyClient } from '../../../src/actors/faults/faulty-client.ts';
-import { createLinkFaults } from '../../../src/actors/faults/link-faults.ts';
-import type { HistoryStore } from '../../../src/actors/history/history-store.ts';
-import { remembered } from '../../../src/core/cached.ts';
-import { unavailable, VedetteError } from '../../../src/core/errors.ts';
-import type { BrokerId, ClusterId, Millis } from '../../../src/core/ids.ts';
-import type { Clock } from '../../../src/streams/clock.ts';
-import { createClockView } from '../../../src/streams/clock-view.ts';
+import { faultyClient } from '../../../src/actors/base/faults/faulty-client.ts';
+import { createLinkFaults } from '../../../src/actors/base/faults/link-faults.ts';
+import type { HistoryStore } from '../../../src/actors/storage/history/history-store.ts';
+import { remembered } from '../../../src/core/base/cached.ts';
+import { unavailable, VedetteError } from '../../../src/core/base/errors.ts';
+import type { BrokerId, ClusterId, Millis } from '../../../src/core/base/ids.ts';
+import type { Clock } from '../../../src/streams/time/clock.ts';
+import { createClockView } from '../../../src/streams/time/clock-view.ts';
 import { createRandom } from '../../../src/streams/random.ts';
-import { createVirtualClock } from '../../../src/streams/virtual-clock.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 import { breakConnections, createMachine, type Machine, runBroker, type RunningBroker } from './machine.ts';
 import { createMemoryClient } from './memory-client.ts';
 import { createMemoryDisk } from './memory-disk.ts';
@@ -22,7 +22,7 @@ import { memoryRedis } from './memory-redis.ts';
 import { createCables } from './cables.ts';
 import { settlePromises } from './promises.ts';
 import type { Party, StartChange, World, WorldOptions } from './world.ts';
-import { loadSchemas } from '../../../src/actors/api/check-body.ts';
+import { loadSchemas } from '../../../src/actors/base/api/check-body.ts';
 
 // A broker loads the schemas for its first request with a body. That takes real time, so a run could not be repeated.
 await loadSchemas();
@@ -34,7 +34,7 @@ const STEP_MS = 5;
 const SKIP_MAX_MS = 1_000;
 /** A crash keeps up to this many bytes of the unsynced writes. */
 const UNSYNCED_KEPT_MAX = 300;
-/** Disks write a sector as a whole. The log takes half a sector for damage (core/log/log-tail.ts). */
+/** Disks write a sector as a whole. The log takes half a sector for damage (core/data/raft-log/log-tail.ts). */
 const SECTOR_BYTES = 512;
 const MEMORY_BYTES = 64 * 1024 * 1024;
 

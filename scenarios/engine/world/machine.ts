@@ -1,29 +1,29 @@
 // One simulated machine: a disk that outlives its processes, and the broker that runs on it.
-import { createInlinePool } from '../../../src/actors/compute/reduce-pool.ts';
+import { createInlinePool } from '../../../src/actors/query/pool/reduce-pool.ts';
 import { Subject } from 'rxjs';
 import type { Broker, BrokerPorts } from '../../../src/actors/broker/broker.ts';
 import { brokerMetrics } from '../../../src/actors/broker/broker-metrics.ts';
 import { createBroker } from '../../../src/actors/broker/create-broker.ts';
 import { reportOwnRows } from '../../../src/actors/broker/own-rows.ts';
-import { checkHold } from '../../../src/actors/control/feature-switch.ts';
+import { checkHold } from '../../../src/actors/cluster/control/feature-switch.ts';
 import { openSchemaTable } from '../../../src/actors/agent/schema-table.ts';
-import { NO_FIGURES } from '../../../src/actors/api/metrics-text.ts';
-import type { AcceptedPeer } from '../../../src/actors/peers/peers.ts';
-import { openQueue } from '../../../src/actors/stores/queue.ts';
-import { createDiskFaults, type DiskFaults } from '../../../src/actors/faults/disk-faults.ts';
-import { createMemoryFaults, type MemoryFaults } from '../../../src/actors/faults/memory-faults.ts';
-import { openBrokerDirectory } from '../../../src/actors/stores/broker-directory.ts';
-import { readIdentity, type StartMode } from '../../../src/actors/stores/identity.ts';
-import { openSnapshots } from '../../../src/actors/stores/snapshots.ts';
-import { openClockFile } from '../../../src/actors/stores/clock-file.ts';
-import { reduce } from '../../../src/core/compute/reduce.ts';
-import { crc32c } from '../../../src/core/crc32c.ts';
-import type { VedetteError } from '../../../src/core/errors.ts';
-import { type BrokerId, type ClusterId, type Millis } from '../../../src/core/ids.ts';
-import { limits, type SnapshotLimits } from '../../../src/core/limits.ts';
-import type { Clock } from '../../../src/streams/clock.ts';
-import { type ClockView, createClockView } from '../../../src/streams/clock-view.ts';
-import { createInspector, type Inspector } from '../../../src/streams/inspector.ts';
+import { NO_FIGURES } from '../../../src/actors/base/api/metrics-text.ts';
+import type { AcceptedPeer } from '../../../src/actors/cluster/peers/peers.ts';
+import { openQueue } from '../../../src/actors/base/stores/queue/queue.ts';
+import { createDiskFaults, type DiskFaults } from '../../../src/actors/base/faults/disk-faults.ts';
+import { createMemoryFaults, type MemoryFaults } from '../../../src/actors/base/faults/memory-faults.ts';
+import { openBrokerDirectory } from '../../../src/actors/base/stores/broker-directory.ts';
+import { readIdentity, type StartMode } from '../../../src/actors/base/stores/identity.ts';
+import { openSnapshots } from '../../../src/actors/base/stores/snapshots/snapshots.ts';
+import { openClockFile } from '../../../src/actors/base/stores/clock-file.ts';
+import { reduce } from '../../../src/core/data/compute/reduce.ts';
+import { crc32c } from '../../../src/core/base/crc32c.ts';
+import type { VedetteError } from '../../../src/core/base/errors.ts';
+import { type BrokerId, type ClusterId, type Millis } from '../../../src/core/base/ids.ts';
+import { limits, type SnapshotLimits } from '../../../src/core/base/limits.ts';
+import type { Clock } from '../../../src/streams/time/clock.ts';
+import { type ClockView, createClockView } from '../../../src/streams/time/clock-view.ts';
+import { createInspector, type Inspector } from '../../../src/streams/charts/inspector.ts';
 import type { SnapshotMessage } from '../../../src/streams/snapshot-message.ts';
 import type { Wire } from '../../../src/streams/wire.ts';
 import type { MemoryDisk } from './memory-disk.ts';
@@ -93,7 +93,7 @@ export function breakConnections({ breaks }: Pick<Machine, 'breaks'>): void {
   breaks.clear();
 }
 
-/** Starts a process on the machine, as src/cli/broker.ts does on a real one. */
+/** Starts a process on the machine, as src/cli/run/broker/broker.ts does on a real one. */
 export function runBroker(
   machine: Machine,
   base: Clock,

@@ -1,14 +1,14 @@
 // A client whose calls go to the broker that runs on a machine, and fail when it crashes. Messages are encoded and decoded, so that both
 // ends see what they would see over gRPC.
 import { Observable, ReplaySubject, Subject } from 'rxjs';
-import type { Codec } from '../../../src/actors/api/grpc-method.ts';
-import { METHODS } from '../../../src/actors/api/grpc-methods.ts';
-import type { CallContext, Handlers, MonitorService } from '../../../src/actors/api/monitor-service.ts';
-import { type CallOptions, clientOf, type MonitorClient } from '../../../src/actors/api/monitor-client.ts';
-import { NOTHING_LISTENS, unavailable, type VedetteError } from '../../../src/core/errors.ts';
-import { vedette } from '../../../src/core/proto.ts';
-import type { Clock } from '../../../src/streams/clock.ts';
-import type { ClockView } from '../../../src/streams/clock-view.ts';
+import type { Codec } from '../../../src/actors/base/api/grpc-method.ts';
+import { METHODS } from '../../../src/actors/base/api/grpc-methods.ts';
+import type { CallContext, Handlers, MonitorService } from '../../../src/actors/base/api/monitor-service.ts';
+import { type CallOptions, clientOf, type MonitorClient } from '../../../src/actors/base/api/monitor-client.ts';
+import { NOTHING_LISTENS, unavailable, type VedetteError } from '../../../src/core/base/errors.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import type { Clock } from '../../../src/streams/time/clock.ts';
+import type { ClockView } from '../../../src/streams/time/clock-view.ts';
 import { createMemoryWirePair } from '../../../src/streams/memory-wire.ts';
 import { whenAborted } from '../../../src/streams/run-work.ts';
 import type { Sink, Source } from '../../../src/streams/sink.ts';

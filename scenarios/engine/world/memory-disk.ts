@@ -1,6 +1,6 @@
 // A disk in memory. A crash loses unsynced writes, or keeps as many bytes of them as the test says.
-import { type Disk, type DiskFile, writeThenSync } from '../../../src/actors/stores/disk.ts';
-import type { Millis } from '../../../src/core/ids.ts';
+import { type Disk, type DiskFile, writeThenSync } from '../../../src/actors/base/stores/disk/disk.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
 
 interface DiskClock {
   after(ms: Millis, act: () => void): unknown;

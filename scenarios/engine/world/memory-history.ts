@@ -1,14 +1,14 @@
 // The history of a simulated broker: the real store and its engine in one process, with blocks on a disk in memory.
-import { createHistoryStore } from '../../../src/actors/history/create-history-store.ts';
-import { createEngine } from '../../../src/actors/history/engine/engine.ts';
-import type { HistoryStore } from '../../../src/actors/history/history-store.ts';
-import { historyDirectories } from '../../../src/actors/history/shard-files.ts';
-import type { BlockTools } from '../../../src/core/blocks/format.ts';
-import { unpackColumn } from '../../../src/core/blocks/unpack-column.ts';
-import { crc32c } from '../../../src/core/crc32c.ts';
-import { historyFile } from '../../../src/core/history/files.ts';
-import type { Retention } from '../../../src/core/history/retention.ts';
-import type { Clock } from '../../../src/streams/clock.ts';
+import { createHistoryStore } from '../../../src/actors/storage/history/create-history-store.ts';
+import { createEngine } from '../../../src/actors/storage/history/engine/engine.ts';
+import type { HistoryStore } from '../../../src/actors/storage/history/history-store.ts';
+import { historyDirectories } from '../../../src/actors/storage/history/files/shard-files.ts';
+import type { BlockTools } from '../../../src/core/data/blocks/format.ts';
+import { unpackColumn } from '../../../src/core/data/blocks/unpack-column.ts';
+import { crc32c } from '../../../src/core/base/crc32c.ts';
+import { historyFile } from '../../../src/core/data/history/files.ts';
+import type { Retention } from '../../../src/core/data/history/retention.ts';
+import type { Clock } from '../../../src/streams/time/clock.ts';
 import { createMemoryDisk, type MemoryDisk } from './memory-disk.ts';
 import { withPaddedBlocks } from './padded-blocks.ts';
 

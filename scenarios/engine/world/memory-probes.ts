@@ -1,11 +1,11 @@
 // Runs checks against services in memory. test/contract/probes.test.ts holds it to the results of the real probes.
-import { expectsStatus, textProblem } from '../../../src/core/checks/expect.ts';
-import type { Phase, Probe, ProbeInput, ProbeResult } from '../../../src/core/checks/probe.ts';
-import { countedEnds } from '../../../src/core/checks/renewal.ts';
-import { parseTarget, type Target } from '../../../src/core/checks/target.ts';
-import type { Millis } from '../../../src/core/ids.ts';
-import { durationText } from '../../../src/core/units.ts';
-import type { Clock } from '../../../src/streams/clock.ts';
+import { expectsStatus, textProblem } from '../../../src/core/features/checks/expect.ts';
+import type { Phase, Probe, ProbeInput, ProbeResult } from '../../../src/core/features/checks/probe.ts';
+import { countedEnds } from '../../../src/core/features/checks/renewal.ts';
+import { parseTarget, type Target } from '../../../src/core/features/checks/target.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
+import { durationText } from '../../../src/core/base/text/units.ts';
+import type { Clock } from '../../../src/streams/time/clock.ts';
 import { whenAborted } from '../../../src/streams/run-work.ts';
 
 export interface MemoryService {

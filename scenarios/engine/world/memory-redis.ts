@@ -1,6 +1,6 @@
 // A Redis in memory, as a broker uses one.
-import type { Redis } from '../../../src/actors/redis/open-redis.ts';
-import { parseStorageUrl } from '../../../src/core/storage-url.ts';
+import type { Redis } from '../../../src/actors/storage/redis/open-redis.ts';
+import { parseStorageUrl } from '../../../src/core/base/net/storage-url.ts';
 import type { MemoryRowStore } from './memory-row-store.ts';
 
 /** @param isRead true if queries read from this Redis. */

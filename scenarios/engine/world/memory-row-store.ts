@@ -1,9 +1,9 @@
 // A RowStore in memory, on any clock. It is for testing the code that writes to Redis.
-import type { ClusterId, HostId, Millis } from '../../../src/core/ids.ts';
-import { limits } from '../../../src/core/limits.ts';
-import type { Done, HostWrite, RowPosition, RowStore, Writer } from '../../../src/actors/redis/row-store.ts';
-import type { ResultCache } from '../../../src/actors/redis/result-cache.ts';
-import type { Clock } from '../../../src/streams/clock.ts';
+import type { ClusterId, HostId, Millis } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import type { Done, HostWrite, RowPosition, RowStore, Writer } from '../../../src/actors/storage/redis/row-store.ts';
+import type { ResultCache } from '../../../src/actors/storage/redis/result-cache.ts';
+import type { Clock } from '../../../src/streams/time/clock.ts';
 
 export interface MemoryRowStore extends RowStore {
   /** Everything in it, by host. */

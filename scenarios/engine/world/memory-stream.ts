@@ -1,10 +1,10 @@
 // The stream of responses to a subscriber, in memory and with backpressure. Messages are encoded and decoded, and arrive in a later turn
 // unless the subscriber has paused.
 import { ReplaySubject, Subject } from 'rxjs';
-import { assert } from '../../../src/core/assert.ts';
-import type { VedetteError } from '../../../src/core/errors.ts';
-import { vedette } from '../../../src/core/proto.ts';
-import type { Clock } from '../../../src/streams/clock.ts';
+import { assert } from '../../../src/core/base/assert.ts';
+import type { VedetteError } from '../../../src/core/base/errors.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import type { Clock } from '../../../src/streams/time/clock.ts';
 import type { Sink, Source } from '../../../src/streams/sink.ts';
 
 const { SubscribeResponse } = vedette.v1;

@@ -1,8 +1,8 @@
 // A browser's WebSocket, in memory.
 import { ReplaySubject, Subject } from 'rxjs';
-import type { BrowserConnection } from '../../../src/actors/dashboard/browser-connection.ts';
-import { unavailable } from '../../../src/core/errors.ts';
-import type { Clock } from '../../../src/streams/clock.ts';
+import type { BrowserConnection } from '../../../src/actors/dashboard/live/browser-connection.ts';
+import { unavailable } from '../../../src/core/base/errors.ts';
+import type { Clock } from '../../../src/streams/time/clock.ts';
 import type { Viewer } from '../run/stage.ts';
 
 const textOf = (data: string | Uint8Array): string =>

@@ -1,10 +1,10 @@
 // In a scenario's `retention-bytes` and `free-bytes`, a value takes eight bytes. Blocks are much smaller, so these are filled up with zeros.
-import type { HistoryEngine } from '../../../src/actors/history/history-engine.ts';
-import { valuesIn } from '../../../src/actors/history/part-chunks.ts';
-import type { Disk } from '../../../src/actors/stores/disk.ts';
-import { directoryPlace } from '../../../src/core/blocks/block-index.ts';
-import type { WrittenFile } from '../../../src/core/blocks/block-writer.ts';
-import { crc32c } from '../../../src/core/crc32c.ts';
+import type { HistoryEngine } from '../../../src/actors/storage/history/engine/history-engine.ts';
+import { valuesIn } from '../../../src/actors/storage/history/part-chunks.ts';
+import type { Disk } from '../../../src/actors/base/stores/disk/disk.ts';
+import { directoryPlace } from '../../../src/core/data/blocks/block-index.ts';
+import type { WrittenFile } from '../../../src/core/data/blocks/block-writer.ts';
+import { crc32c } from '../../../src/core/base/crc32c.ts';
 
 /** The zeros go before the directory, which is found from the end of the file. */
 function pad(disk: Disk, path: string, written: WrittenFile, bytes: number): WrittenFile {

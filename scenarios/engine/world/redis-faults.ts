@@ -1,5 +1,5 @@
 // Applies the faults of a scenario to the Redis in memory.
-import type { VirtualClock } from '../../../src/streams/virtual-clock.ts';
+import type { VirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 import type { Effect } from '../run/stage.ts';
 import type { StepOf } from '../format/steps.ts';
 import type { MemoryRowStore } from './memory-row-store.ts';

@@ -1,5 +1,5 @@
-import type { Recorder } from '../../../src/actors/inspector/recorder.ts';
-import { invalidArgument } from '../../../src/core/errors.ts';
+import type { Recorder } from '../../../src/actors/base/inspector/recorder.ts';
+import { invalidArgument } from '../../../src/core/base/errors.ts';
 import { machinesOf, type Scenario } from '../format/scenario.ts';
 import type { Report } from '../run/report.ts';
 import { runScenario, type RunOptions } from '../run/run-scenario.ts';

@@ -1,13 +1,13 @@
 // The simulated world as a stage for scenarios.
 import { Subject } from 'rxjs';
-import { NO_FIGURES } from '../../../src/actors/api/metrics-text.ts';
+import { NO_FIGURES } from '../../../src/actors/base/api/metrics-text.ts';
 import { createDashboard, type Dashboard } from '../../../src/actors/dashboard/dashboard.ts';
-import { injectOnLinks } from '../../../src/actors/faults/link-faults.ts';
-import type { Recorder } from '../../../src/actors/inspector/recorder.ts';
-import type { BrowserConnection } from '../../../src/actors/dashboard/browser-connection.ts';
-import type { BrokerId, Millis } from '../../../src/core/ids.ts';
-import { type ClockView, createClockView } from '../../../src/streams/clock-view.ts';
-import { createInspector, type Inspector } from '../../../src/streams/inspector.ts';
+import { injectOnLinks } from '../../../src/actors/base/faults/link-faults.ts';
+import type { Recorder } from '../../../src/actors/base/inspector/recorder.ts';
+import type { BrowserConnection } from '../../../src/actors/dashboard/live/browser-connection.ts';
+import type { BrokerId, Millis } from '../../../src/core/base/ids.ts';
+import { type ClockView, createClockView } from '../../../src/streams/time/clock-view.ts';
+import { createInspector, type Inspector } from '../../../src/streams/charts/inspector.ts';
 import { createRandom } from '../../../src/streams/random.ts';
 import { disturbClocks } from '../run/clocks.ts';
 import {

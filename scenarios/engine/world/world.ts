@@ -6,23 +6,23 @@
 //
 // Everything follows from the seed: the same seed and the same calls give the same run.
 import type { Broker } from '../../../src/actors/broker/broker.ts';
-import type { SendMessage } from '../../../src/actors/alerts/send-message.ts';
-import type { MonitorClient } from '../../../src/actors/api/monitor-client.ts';
+import type { SendMessage } from '../../../src/actors/alerts/send/send-message.ts';
+import type { MonitorClient } from '../../../src/actors/base/api/monitor-client.ts';
 import type { FetchJson } from '../../../src/actors/dashboard/cluster-routes.ts';
-import type { DiskFaults } from '../../../src/actors/faults/disk-faults.ts';
-import type { MemoryFaults } from '../../../src/actors/faults/memory-faults.ts';
-import type { LinkFaults } from '../../../src/actors/faults/link-faults.ts';
-import type { HistoryStore } from '../../../src/actors/history/history-store.ts';
-import type { RemoteWriteTarget } from '../../../src/actors/protocols/remote-writers.ts';
-import type { StartMode } from '../../../src/actors/stores/identity.ts';
-import type { Feature } from '../../../src/core/control/features.ts';
-import type { VedetteError } from '../../../src/core/errors.ts';
-import type { BrokerId, Millis } from '../../../src/core/ids.ts';
-import type { SnapshotLimits } from '../../../src/core/limits.ts';
-import type { ClockView } from '../../../src/streams/clock-view.ts';
+import type { DiskFaults } from '../../../src/actors/base/faults/disk-faults.ts';
+import type { MemoryFaults } from '../../../src/actors/base/faults/memory-faults.ts';
+import type { LinkFaults } from '../../../src/actors/base/faults/link-faults.ts';
+import type { HistoryStore } from '../../../src/actors/storage/history/history-store.ts';
+import type { RemoteWriteTarget } from '../../../src/actors/features/remote-write/remote-writers.ts';
+import type { StartMode } from '../../../src/actors/base/stores/identity.ts';
+import type { Feature } from '../../../src/core/features/control/features.ts';
+import type { VedetteError } from '../../../src/core/base/errors.ts';
+import type { BrokerId, Millis } from '../../../src/core/base/ids.ts';
+import type { SnapshotLimits } from '../../../src/core/base/limits.ts';
+import type { ClockView } from '../../../src/streams/time/clock-view.ts';
 import type { PeerMessage } from '../../../src/streams/envelope.ts';
-import type { Inspector } from '../../../src/streams/inspector.ts';
-import type { VirtualClock } from '../../../src/streams/virtual-clock.ts';
+import type { Inspector } from '../../../src/streams/charts/inspector.ts';
+import type { VirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 import type { MemoryDisk } from './memory-disk.ts';
 import type { MemoryRowStore } from './memory-row-store.ts';
 

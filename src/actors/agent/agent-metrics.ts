@@ -1,7 +1,7 @@
 // The metrics that an agent, or a fleet, reports about itself.
-import { type Metric, type ProcessFigures, processMetrics } from '../api/metrics-text.ts';
+import { type Metric, type ProcessFigures, processMetrics } from '../base/api/metrics-text.ts';
 import type { AgentStatus } from './agent.ts';
-import type { BrokerLinkStatus } from './broker-link.ts';
+import type { BrokerLinkStatus } from './link/broker-link.ts';
 
 /** A fleet has no queue. */
 export type ReporterStatus = BrokerLinkStatus & Partial<AgentStatus>;

@@ -2,19 +2,19 @@
 // broker.
 //
 //   collector ─▶ recorder ─▶ queue on disk ─▶ batcher ─▶ broker link ─▶ broker
-import type { HostId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Forgetting, HostService, HostSystem, PortUnits } from '../../core/services/host-service.ts';
-import { createBatcher } from './batcher.ts';
-import { type BrokerLinkStatus, openBrokerLink, type ReporterPorts } from './broker-link.ts';
+import type { HostId, Millis } from '../../core/base/ids.ts';
+import { limits } from '../../core/base/limits.ts';
+import type { Forgetting, HostService, HostSystem, PortUnits } from '../../core/data/model/host-service.ts';
+import { createBatcher } from './link/batcher.ts';
+import { type BrokerLinkStatus, openBrokerLink, type ReporterPorts } from './link/broker-link.ts';
 import type { Collector } from './collector.ts';
-import type { LastWords } from './last-words.ts';
-import type { SearchLogs } from './logs/answer-searches.ts';
+import type { LastWords } from './watch/last-words.ts';
+import type { SearchLogs } from './watch/logs/answer-searches.ts';
 import { type Loss, queueLossReporter, withLosses } from './losses.ts';
 import { startRecorder } from './recorder.ts';
 import type { SchemaTable } from './schema-table.ts';
-import type { QueueLoss } from '../stores/queue-losses.ts';
-import type { SampleQueue } from '../stores/queue.ts';
+import type { QueueLoss } from '../base/stores/queue/queue-losses.ts';
+import type { SampleQueue } from '../base/stores/queue/queue.ts';
 
 export interface AgentPorts extends ReporterPorts {
   readonly hostId: HostId;

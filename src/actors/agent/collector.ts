@@ -1,6 +1,6 @@
 // The source of an agent's samples. The real one reads /proc and /sys.
-import type { SeriesDefinition } from '../../core/frame.ts';
-import type { Millis } from '../../core/ids.ts';
+import type { SeriesDefinition } from '../../core/data/model/frame.ts';
+import type { Millis } from '../../core/base/ids.ts';
 
 /** All metrics of a host at one instant. */
 export interface Sample {

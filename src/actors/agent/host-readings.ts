@@ -7,16 +7,16 @@ import {
   type DiskCounters,
   type KernelStat,
   type TimedDisk,
-} from '../../core/linux-proc.ts';
-import { limits } from '../../core/limits.ts';
-import type { Memory } from '../../core/linux/memory.ts';
-import { sortedLabels } from '../../core/names.ts';
-import { CONTAINER_NAME } from '../../core/programs/program.ts';
-import type { ContainerUsage } from './host/containers.ts';
-import type { Disks, Interfaces } from './host/devices.ts';
-import type { Filesystem, FilesystemUsage } from './host/filesystem-usage.ts';
-import type { Temperature } from './host/temperatures.ts';
-import type { ProgramReadings } from './programs/programs.ts';
+} from '../../core/data/linux/linux-proc.ts';
+import { limits } from '../../core/base/limits.ts';
+import type { Memory } from '../../core/data/linux/memory.ts';
+import { sortedLabels } from '../../core/data/model/names.ts';
+import { CONTAINER_NAME } from '../../core/data/model/program.ts';
+import type { ContainerUsage } from './watch/host/containers.ts';
+import type { Disks, Interfaces } from './watch/host/devices.ts';
+import type { Filesystem, FilesystemUsage } from './watch/host/filesystem-usage.ts';
+import type { Temperature } from './watch/host/temperatures.ts';
+import type { ProgramReadings } from './watch/programs/programs.ts';
 import { labelSets, NO_LABELS as NONE, type SampleBuilder } from './sample-builder.ts';
 
 export type CpuReadings = Pick<KernelStat, 'cpu' | 'cores'>;

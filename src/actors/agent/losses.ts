@@ -2,16 +2,16 @@
 // arrive even if the scrapes are refused, and every agent has them.
 //
 // Invariant: a series keeps its first reason while the loss lasts. Another label would be another alert, and its `for` would begin again.
-import type { SeriesDefinition } from '../../core/frame.ts';
-import { hostMetrics } from '../../core/host-metrics.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { hideSecrets } from '../../core/secrets.ts';
-import { definitionBytes } from '../../core/series-codec.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { QueueLoss } from '../stores/queue-losses.ts';
+import type { SeriesDefinition } from '../../core/data/model/frame.ts';
+import { hostMetrics } from '../../core/data/model/host-metrics.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import { limits } from '../../core/base/limits.ts';
+import { hideSecrets } from '../../core/base/net/secrets.ts';
+import { definitionBytes } from '../../core/data/model/series-codec.ts';
+import type { Clock } from '../../streams/time/clock.ts';
+import type { QueueLoss } from '../base/stores/queue/queue-losses.ts';
 import type { Collector, Sample } from './collector.ts';
-import { cutText } from '../../core/cut-text.ts';
+import { cutText } from '../../core/base/text/cut-text.ts';
 
 export interface Loss {
   /** The same while the loss lasts. */

@@ -1,16 +1,16 @@
 // Collects the metrics of this host from /proc and /sys on Linux. The readers are in host/. Counters are read for every sample, and most
 // other things every five seconds.
 import { existsSync } from 'node:fs';
-import { VedetteError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { type KernelStat, parseLoadavg, parseStat, parseUptime } from '../../core/linux-proc.ts';
-import { SteadyCounters, WRAP } from '../../core/linux/steady-counters.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { isolatedReads, type IsolatedReads } from '../stores/isolated-reads.ts';
-import { type TlsClient, watchCertificates } from './certificates/watch-certificates.ts';
+import { VedetteError } from '../../core/base/errors.ts';
+import { limits } from '../../core/base/limits.ts';
+import { type KernelStat, parseLoadavg, parseStat, parseUptime } from '../../core/data/linux/linux-proc.ts';
+import { SteadyCounters, WRAP } from '../../core/data/linux/steady-counters.ts';
+import type { Clock } from '../../streams/time/clock.ts';
+import { isolatedReads, type IsolatedReads } from '../base/stores/disk/isolated-reads.ts';
+import { type TlsClient, watchCertificates } from './watch/certificates/watch-certificates.ts';
 import type { Collector } from './collector.ts';
-import { watchNetworks } from './connections/networks.ts';
-import { type ConnectionPorts, watchConnections } from './connections/watch-connections.ts';
+import { watchNetworks } from './watch/connections/networks.ts';
+import { type ConnectionPorts, watchConnections } from './watch/connections/watch-connections.ts';
 import {
   addDiskTimes,
   addFilesystemState,
@@ -20,25 +20,25 @@ import {
   nearlyFullFirst,
   type HostReadings,
 } from './host-readings.ts';
-import { findContainerNames, type ListContainers } from './host/container-names.ts';
-import { watchContainers } from './host/containers.ts';
-import type { CounterFile } from './host/counter-file.ts';
-import { watchDisks, watchInterfaces } from './host/devices.ts';
-import { namesIn, readText, readWord } from './host/files.ts';
-import { watchFilesystems } from './host/filesystem-usage.ts';
-import { type HealthPorts, watchHealth } from './host/health.ts';
-import { hasOwnNetwork } from './host/host-root.ts';
-import { watchKernelActivity } from './host/kernel-activity.ts';
-import { watchKernelLimits } from './host/kernel-limits.ts';
-import { readEvery } from './host/less-often.ts';
-import { watchMemory } from './host/memory.ts';
-import { watchTemperatures } from './host/temperatures.ts';
-import type { HasExporter } from './node-metrics/prefer-exporter.ts';
-import { createProblemLog } from './problem-log.ts';
-import { watchPrograms } from './programs/programs.ts';
+import { findContainerNames, type ListContainers } from './watch/host/container-names.ts';
+import { watchContainers } from './watch/host/containers.ts';
+import type { CounterFile } from './watch/host/counter-file.ts';
+import { watchDisks, watchInterfaces } from './watch/host/devices.ts';
+import { namesIn, readText, readWord } from './watch/host/files.ts';
+import { watchFilesystems } from './watch/host/filesystem-usage.ts';
+import { type HealthPorts, watchHealth } from './watch/host/health.ts';
+import { hasOwnNetwork } from './watch/host/host-root.ts';
+import { watchKernelActivity } from './watch/host/kernel-activity.ts';
+import { watchKernelLimits } from './watch/host/kernel-limits.ts';
+import { readEvery } from './watch/host/less-often.ts';
+import { watchMemory } from './watch/host/memory.ts';
+import { watchTemperatures } from './watch/host/temperatures.ts';
+import type { HasExporter } from './watch/node-metrics/prefer-exporter.ts';
+import { createProblemLog } from '../../streams/problem-log.ts';
+import { watchPrograms } from './watch/programs/programs.ts';
 import { createSampleBuilder, NO_LABELS } from './sample-builder.ts';
-import { type Journalctl, type Systemctl, watchUnits } from './units/watch-units.ts';
-import type { Watcher } from './watcher.ts';
+import { type Journalctl, type Systemctl, watchUnits } from './watch/units/watch-units.ts';
+import type { Watcher } from './watch/watcher.ts';
 
 export interface ProcCollectorPorts extends HealthPorts {
   readonly clock: Pick<Clock, 'monotonic'>;

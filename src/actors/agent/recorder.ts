@@ -1,10 +1,10 @@
 // Samples the host at every interval, and adds the row to the queue on disk.
-import { describeError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { vedette } from '../../core/proto.ts';
-import { pack } from '../../core/series-codec.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import type { SampleQueue } from '../stores/queue.ts';
+import { describeError } from '../../core/base/errors.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import { vedette } from '../../core/data/proto/proto.ts';
+import { pack } from '../../core/data/model/series-codec.ts';
+import type { Clock, Timer } from '../../streams/time/clock.ts';
+import type { SampleQueue } from '../base/stores/queue/queue.ts';
 import type { Collector, Sample } from './collector.ts';
 import type { SchemaTable } from './schema-table.ts';
 

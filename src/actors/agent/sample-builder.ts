@@ -2,15 +2,15 @@
 // time, so each series is only compared with the one at the same position in the last sample.
 //
 // Invariant: brokers accept every sample. They would refuse a whole row for one series, so such a series is left out here.
-import { roundTo } from '../../core/decimals.ts';
-import { problemWithSeries } from '../../core/frame-check.ts';
-import type { SeriesDefinition } from '../../core/frame.ts';
-import { type HostMetric, hostMetrics } from '../../core/host-metrics.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { sameLabels, seriesKey } from '../../core/names.ts';
-import { definitionBytes } from '../../core/series-codec.ts';
-import { sizeText } from '../../core/units.ts';
+import { roundTo } from '../../core/base/text/decimals.ts';
+import { problemWithSeries } from '../../core/data/model/frame-check.ts';
+import type { SeriesDefinition } from '../../core/data/model/frame.ts';
+import { type HostMetric, hostMetrics } from '../../core/data/model/host-metrics.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import { limits } from '../../core/base/limits.ts';
+import { sameLabels, seriesKey } from '../../core/data/model/names.ts';
+import { definitionBytes } from '../../core/data/model/series-codec.ts';
+import { sizeText } from '../../core/base/text/units.ts';
 import type { Sample } from './collector.ts';
 
 export interface SampleBuilder {

@@ -1,12 +1,12 @@
 // The file of an agent's schemas (QueueSchemas in agent.proto). The series of a host change little, so most schemas are stored as the change
 // from the one before. Protobuf joins messages that follow each other, so a change is appended as a message of its own.
-import { crc32c } from '../../core/crc32c.ts';
-import { VedetteError } from '../../core/errors.ts';
-import type { SeriesDefinition } from '../../core/frame.ts';
-import { vedette } from '../../core/proto.ts';
-import { fieldsOf } from '../../core/proto-parts.ts';
-import { applyRuns, changeBetween } from '../../core/schema-change.ts';
-import { seriesFromProto, seriesToProto } from '../../core/series-codec.ts';
+import { crc32c } from '../../core/base/crc32c.ts';
+import { VedetteError } from '../../core/base/errors.ts';
+import type { SeriesDefinition } from '../../core/data/model/frame.ts';
+import { vedette } from '../../core/data/proto/proto.ts';
+import { fieldsOf } from '../../core/data/proto/proto-parts.ts';
+import { applyRuns, changeBetween } from '../../core/data/model/schema-change.ts';
+import { seriesFromProto, seriesToProto } from '../../core/data/model/series-codec.ts';
 
 export interface StoredSchema {
   readonly id: number;

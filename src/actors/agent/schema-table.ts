@@ -12,15 +12,15 @@
 //   4. A damaged file is set aside, and so are the files of the queue with rows whose schemas are lost.
 //   5. A file that cannot be read, or has a newer format, stays as it is, and so does the queue. The file also stays while the queue is
 //      frozen, because rows that could not be read may need its schemas.
-import type { SeriesDefinition } from '../../core/frame.ts';
-import { describeError, VedetteError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { vedette } from '../../core/proto.ts';
-import { isSameSchema } from '../../core/schema-change.ts';
-import { finish, joinBytes } from '../../core/work.ts';
-import type { Disk, DiskFile } from '../stores/disk.ts';
-import { setAside, unusableText } from '../stores/queue-files.ts';
-import type { SampleQueue } from '../stores/queue.ts';
+import type { SeriesDefinition } from '../../core/data/model/frame.ts';
+import { describeError, VedetteError } from '../../core/base/errors.ts';
+import { limits } from '../../core/base/limits.ts';
+import { vedette } from '../../core/data/proto/proto.ts';
+import { isSameSchema } from '../../core/data/model/schema-change.ts';
+import { finish, joinBytes } from '../../core/base/work.ts';
+import type { Disk, DiskFile } from '../base/stores/disk/disk.ts';
+import { setAside, unusableText } from '../base/stores/queue/queue-files.ts';
+import type { SampleQueue } from '../base/stores/queue/queue.ts';
 import { decodeFile, decodeSchema, encodeAppended, encodeFile, encodeSchema } from './schema-changes.ts';
 import type { KnownSchema, StoredSchema } from './schema-changes.ts';
 

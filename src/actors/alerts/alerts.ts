@@ -1,12 +1,12 @@
 // The interface behind the HTTP routes for alerts (docs/alerts.md).
 import type { Inhibition } from '../../core/alerts/inhibitions/inhibition.ts';
-import type { Rule } from '../../core/alerts/rule.ts';
-import type { Silence } from '../../core/alerts/silence.ts';
-import type { Millis } from '../../core/ids.ts';
-import type { Completeness } from '../control/document-store.ts';
-import type { HealthOf } from '../promql/rule-errors.ts';
-import type { RuleRuns } from '../promql/rule-runs.ts';
-import type { Json } from '../api/table/json.ts';
+import type { Rule } from '../../core/alerts/rules/rule.ts';
+import type { Silence } from '../../core/alerts/send/silence.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import type { Completeness } from '../cluster/control/document-store.ts';
+import type { HealthOf } from '../query/promql/rule-errors.ts';
+import type { RuleRuns } from '../query/promql/rule-runs.ts';
+import type { Json } from '../base/api/table/json.ts';
 import type { AlertStores } from './documents.ts';
 import type { Receiver } from '../../core/alerts/receivers/receiver.ts';
 

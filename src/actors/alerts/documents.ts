@@ -1,17 +1,17 @@
 // Rules, silences and receivers as they are stored now.
 import { type RouteTree, routeTreeKind, TREE_NAME } from '../../core/alerts/alertmanager/route-tree.ts';
 import { createRouted, type Routed } from '../../core/alerts/alertmanager/routed.ts';
-import { builtInRules } from '../../core/alerts/built-in.ts';
+import { builtInRules } from '../../core/alerts/rules/built-in.ts';
 import { inhibitionKind } from '../../core/alerts/inhibitions/inhibition.ts';
 import { receiverKind, ruleKind, silenceKind } from '../../core/alerts/kinds.ts';
 import type { Receivers } from '../../core/alerts/on-call/roster.ts';
 import { kindOf } from '../../core/alerts/receivers/all.ts';
-import type { Rule } from '../../core/alerts/rule.ts';
-import type { Labels } from '../../core/alerts/selection.ts';
-import type { Silence } from '../../core/alerts/silence.ts';
-import { cached, remembered } from '../../core/cached.ts';
-import { type Feature, FEATURES } from '../../core/control/features.ts';
-import { type DocumentPorts, openDocuments } from '../control/document-store.ts';
+import type { Rule } from '../../core/alerts/rules/rule.ts';
+import type { Labels } from '../../core/alerts/send/selection.ts';
+import type { Silence } from '../../core/alerts/send/silence.ts';
+import { cached, remembered } from '../../core/base/cached.ts';
+import { type Feature, FEATURES } from '../../core/features/control/features.ts';
+import { type DocumentPorts, openDocuments } from '../cluster/control/document-store.ts';
 import type { Receiver } from '../../core/alerts/receivers/receiver.ts';
 
 export const openAlertStores = (ports: DocumentPorts) => ({

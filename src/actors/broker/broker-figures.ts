@@ -1,25 +1,25 @@
 // Collects the figures of a broker for the status page and for Prometheus (broker-metrics.ts).
-import { isOwnHost } from '../../core/own-hosts.ts';
+import { isOwnHost } from '../../core/data/model/own-hosts.ts';
 import type { QueryFigures } from './measured-service.ts';
-import type { ControlState } from '../../core/control/control-state.ts';
-import type { Aggregates } from '../queries/aggregates.ts';
-import type { ReducePool } from '../compute/reduce-pool.ts';
-import type { BrokerId } from '../../core/ids.ts';
-import { type BrokerHistory, NO_HISTORY } from '../history/broker-history.ts';
-import type { Peers } from '../peers/peers.ts';
-import { isLinked } from '../peers/relay.ts';
-import type { Promql } from '../promql/promql.ts';
-import type { RaftGroups } from '../peers/raft-groups.ts';
-import type { Reader } from '../reader/reader.ts';
-import type { ShardReplicas } from '../shard/placement/shard-replicas.ts';
-import type { Ingest } from '../ingest/ingest.ts';
-import type { Pacing } from '../ingest/pacing.ts';
-import type { WindowBudget } from '../shard/window/window-budget.ts';
-import type { SeriesLimits } from '../shard/series/series-limits.ts';
-import type { SeriesMemory } from '../shard/series/series-memory.ts';
-import type { Shard } from '../shard/shard.ts';
-import type { BrokerLog } from '../stores/log-store.ts';
-import type { Subscriptions } from '../subscriptions/subscriptions.ts';
+import type { ControlState } from '../../core/features/control/control-state.ts';
+import type { Aggregates } from '../query/queries/aggregates.ts';
+import type { ReducePool } from '../query/pool/reduce-pool.ts';
+import type { BrokerId } from '../../core/base/ids.ts';
+import { type BrokerHistory, NO_HISTORY } from '../storage/history/broker-history.ts';
+import type { Peers } from '../cluster/peers/peers.ts';
+import { isLinked } from '../cluster/peers/relay.ts';
+import type { Promql } from '../query/promql/promql.ts';
+import type { RaftGroups } from '../cluster/peers/raft-groups.ts';
+import type { Reader } from '../query/reader/reader.ts';
+import type { ShardReplicas } from '../cluster/shard/placement/shard-replicas.ts';
+import type { Ingest } from '../storage/ingest/ingest.ts';
+import type { Pacing } from '../storage/ingest/pacing.ts';
+import type { WindowBudget } from '../cluster/shard/window/window-budget.ts';
+import type { SeriesLimits } from '../cluster/shard/series/series-limits.ts';
+import type { SeriesMemory } from '../cluster/shard/series/series-memory.ts';
+import type { Shard } from '../cluster/shard/shard.ts';
+import type { BrokerLog } from '../base/stores/log/log-store.ts';
+import type { Subscriptions } from '../query/subscriptions/subscriptions.ts';
 
 export interface FigurePorts {
   readonly ingest: Pick<Ingest, 'sessions' | 'ackedRows'>;

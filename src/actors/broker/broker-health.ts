@@ -3,16 +3,16 @@
 // Invariant: once a group has applied all committed entries, it counts as caught up until the process ends. A few later entries that are
 // not applied yet are no reason to send clients elsewhere.
 import type { Observable } from 'rxjs';
-import type { BrokerId, ClusterId, GroupId, ShardId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { shortList } from '../../core/units.ts';
+import type { BrokerId, ClusterId, GroupId, ShardId } from '../../core/base/ids.ts';
+import { limits } from '../../core/base/limits.ts';
+import { shortList } from '../../core/base/text/units.ts';
 import { votersOf } from '../../machines/raft/membership.ts';
 import { consume } from '../../streams/channel.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import { oncePerTurn } from '../../streams/repeat.ts';
-import type { RaftGroup } from '../raft/raft-group.ts';
-import type { Shard } from '../shard/shard.ts';
-import type { Json } from '../api/table/json.ts';
+import type { Clock, Timer } from '../../streams/time/clock.ts';
+import { oncePerTurn } from '../../streams/time/repeat.ts';
+import type { RaftGroup } from '../cluster/raft/raft-group.ts';
+import type { Shard } from '../cluster/shard/shard.ts';
+import type { Json } from '../base/api/table/json.ts';
 
 export type Health = Json<'Health'>;
 

@@ -1,7 +1,7 @@
 // Assembles a broker's memory for rows and series. Three things make samples leave it: their age, `--memory`, and a shortage of the host.
 import type { Stops } from '../../streams/stops.ts';
-import { ageMemory, type AgePorts } from '../shard/age-memory.ts';
-import { type SharedMemory, type SharedMemoryPorts, shareMemory } from '../shard/share-memory.ts';
+import { ageMemory, type AgePorts } from '../cluster/shard/age-memory.ts';
+import { type SharedMemory, type SharedMemoryPorts, shareMemory } from '../cluster/shard/share-memory.ts';
 import type { BrokerPorts } from './broker.ts';
 import { createMemoryGuard, type MemoryGuard } from './memory-guard.ts';
 

@@ -1,6 +1,6 @@
 // The metrics of a broker: process, connections, log, Raft, rows, queries. `/metrics` shows them, and the broker reports them as a
 // host (own-rows.ts), with the same names.
-import { PAUSE_CAUSES, type PauseTotals } from '../../core/pauses.ts';
+import { PAUSE_CAUSES, type PauseTotals } from '../../core/data/cluster/pauses.ts';
 import type { BrokerFigures } from './broker-figures.ts';
 import type { Broker } from './broker.ts';
 import {
@@ -10,13 +10,13 @@ import {
   type MetricType,
   type ProcessFigures,
   processMetrics,
-} from '../api/metrics-text.ts';
-import type { HistoryFigures } from '../history/broker-history.ts';
+} from '../base/api/metrics-text.ts';
+import type { HistoryFigures } from '../storage/history/broker-history.ts';
 import { storageMetrics } from './storage-metrics.ts';
-import type { StepCacheFigures } from '../promql/step-cache.ts';
-import { failingRules } from '../promql/rule-runs.ts';
-import type { RaftGroup, RaftStatus } from '../raft/raft-group.ts';
-import type { ReadFigures } from '../reader/reader.ts';
+import type { StepCacheFigures } from '../query/promql/step-cache.ts';
+import { failingRules } from '../query/promql/rule-runs.ts';
+import type { RaftGroup, RaftStatus } from '../cluster/raft/raft-group.ts';
+import type { ReadFigures } from '../query/reader/reader.ts';
 
 export interface BrokerProcessFigures extends ProcessFigures {
   /** Free space for the data directory. */

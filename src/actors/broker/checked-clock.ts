@@ -1,13 +1,13 @@
-// The clock of a broker. It has the time of the system, and also says how far that can be trusted (core/trusted-time.ts). It saves its count,
+// The clock of a broker. It has the time of the system, and also says how far that can be trusted (core/base/trusted-time.ts). It saves its count,
 // so that a broker that starts with a wrong clock notices it, and tells the operator when the clock is in doubt.
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { advanceTrusted, rangeBetween, type TimeRange, trustedAt, type TrustedTime } from '../../core/trusted-time.ts';
-import { ageText, HOUR_MS } from '../../core/units.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { alignedDelay, repeat } from '../../streams/repeat.ts';
-import type { HistoryStore } from '../history/history-store.ts';
-import type { ClockFile } from '../stores/clock-file.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import { limits } from '../../core/base/limits.ts';
+import { advanceTrusted, rangeBetween, type TimeRange, trustedAt, type TrustedTime } from '../../core/base/trusted-time.ts';
+import { ageText, HOUR_MS } from '../../core/base/text/units.ts';
+import type { Clock } from '../../streams/time/clock.ts';
+import { alignedDelay, repeat } from '../../streams/time/repeat.ts';
+import type { HistoryStore } from '../storage/history/history-store.ts';
+import type { ClockFile } from '../base/stores/clock-file.ts';
 
 export interface CheckedClockPorts {
   readonly clock: Clock;

@@ -1,24 +1,24 @@
 // The tasks that keep the cluster in order: its founding, its members, the reachable brokers, and the placement of the shards.
 import type { BehaviorSubject } from 'rxjs';
-import type { ClusterId } from '../../core/ids.ts';
+import type { ClusterId } from '../../core/base/ids.ts';
 import type { Stops } from '../../streams/stops.ts';
-import { followClusterId } from '../control/cluster-id.ts';
-import { type ClusterWatchPorts, createClusterWatch } from '../control/cluster-watch.ts';
-import type { ControlGroup } from '../control/control-group.ts';
-import { watchFounding } from '../control/founding.ts';
-import { checkFounding } from '../control/founding-settings.ts';
-import { createMemberKeeper } from '../control/member-keeper.ts';
-import { followMembership } from '../control/membership.ts';
-import type { BrokerHistory } from '../history/broker-history.ts';
-import type { Peers } from '../peers/peers.ts';
-import type { RaftGroups } from '../peers/raft-groups.ts';
-import type { Layouts } from '../shard/placement/layout.ts';
-import type { ShardReplicas } from '../shard/placement/shard-replicas.ts';
-import type { ShardLeaders } from '../shard/placement/shard-leaders.ts';
-import { createShardMover } from '../shard/placement/shard-mover.ts';
+import { followClusterId } from '../cluster/control/cluster-id.ts';
+import { type ClusterWatchPorts, createClusterWatch } from '../cluster/control/cluster-watch.ts';
+import type { ControlGroup } from '../cluster/control/control-group.ts';
+import { watchFounding } from '../cluster/control/founding.ts';
+import { checkFounding } from '../cluster/control/founding-settings.ts';
+import { createMemberKeeper } from '../cluster/control/member-keeper.ts';
+import { followMembership } from '../cluster/control/membership.ts';
+import type { BrokerHistory } from '../storage/history/broker-history.ts';
+import type { Peers } from '../cluster/peers/peers.ts';
+import type { RaftGroups } from '../cluster/peers/raft-groups.ts';
+import type { Layouts } from '../cluster/shard/placement/layout.ts';
+import type { ShardReplicas } from '../cluster/shard/placement/shard-replicas.ts';
+import type { ShardLeaders } from '../cluster/shard/placement/shard-leaders.ts';
+import { createShardMover } from '../cluster/shard/placement/shard-mover.ts';
 import type { BrokerPorts } from './broker.ts';
 import { handOverWhenStalling } from './stalling-leader.ts';
-import type { Directory } from '../shard/directory.ts';
+import type { Directory } from '../cluster/shard/directory.ts';
 
 export interface ClusterUpkeepPorts extends Pick<ClusterWatchPorts, 'storageProblems'> {
   readonly broker: BrokerPorts;

@@ -1,18 +1,18 @@
 // Implements the directory with the connections and the groups of this broker.
 import { type Observable, Subject } from 'rxjs';
-import type { BrokerId, ClusterId, Millis, ShardId } from '../../core/ids.ts';
-import type { BrokerFacts } from '../../core/control/agreed-members.ts';
-import { whyFull } from '../../core/full-disks.ts';
-import { shardOf } from '../../core/placement.ts';
+import type { BrokerId, ClusterId, Millis, ShardId } from '../../core/base/ids.ts';
+import type { BrokerFacts } from '../../core/features/control/agreed-members.ts';
+import { whyFull } from '../../core/data/cluster/full-disks.ts';
+import { shardOf } from '../../core/data/cluster/placement.ts';
 import { consume } from '../../streams/channel.ts';
-import type { BrokerInfo, Directory } from '../shard/directory.ts';
-import type { MonitorClient } from '../api/monitor-client.ts';
-import type { Shard } from '../shard/shard.ts';
-import type { Layouts } from '../shard/placement/layout.ts';
-import type { Peers } from '../peers/peers.ts';
-import type { ShardLeaders } from '../shard/placement/shard-leaders.ts';
-import { isLinked } from '../peers/relay.ts';
-import { REQUEST_ROUND_TRIPS, type Rpc } from '../peers/rpc.ts';
+import type { BrokerInfo, Directory } from '../cluster/shard/directory.ts';
+import type { MonitorClient } from '../base/api/monitor-client.ts';
+import type { Shard } from '../cluster/shard/shard.ts';
+import type { Layouts } from '../cluster/shard/placement/layout.ts';
+import type { Peers } from '../cluster/peers/peers.ts';
+import type { ShardLeaders } from '../cluster/shard/placement/shard-leaders.ts';
+import { isLinked } from '../cluster/peers/relay.ts';
+import { REQUEST_ROUND_TRIPS, type Rpc } from '../cluster/peers/rpc.ts';
 
 export interface ClusterDirectoryPorts {
   readonly self: BrokerId;

@@ -1,15 +1,15 @@
 // Reads the last counters of a host that are no longer in memory, so that its live figures continue them (shard/hosts/figure-plan.ts).
-import { unavailable } from '../../core/errors.ts';
-import { COUNTER_NAMES, DERIVED_FROM_IN_PROMQL } from '../../core/host-figures/derived.ts';
-import { limits } from '../../core/limits.ts';
-import { identityOf, selectSeries } from '../../core/prometheus/selector.ts';
-import { instanceOf } from '../../core/prometheus/series.ts';
-import { finish } from '../../core/work.ts';
-import type { Clock } from '../../streams/clock.ts';
+import { unavailable } from '../../core/base/errors.ts';
+import { COUNTER_NAMES, DERIVED_FROM_IN_PROMQL } from '../../core/data/host-figures/derived.ts';
+import { limits } from '../../core/base/limits.ts';
+import { identityOf, selectSeries } from '../../core/data/prometheus/selector.ts';
+import { instanceOf } from '../../core/data/prometheus/series.ts';
+import { finish } from '../../core/base/work.ts';
+import type { Clock } from '../../streams/time/clock.ts';
 import { createPace, withDeadline } from '../../streams/run-work.ts';
-import type { ReadableShard, Reader } from '../reader/reader.ts';
-import type { Filed } from '../shard/hosts/figure-plan.ts';
-import type { SeriesHost } from '../shard/series/series-store.ts';
+import type { ReadableShard, Reader } from '../query/reader/reader.ts';
+import type { Filed } from '../cluster/shard/hosts/figure-plan.ts';
+import type { SeriesHost } from '../cluster/shard/series/series-store.ts';
 
 const { filedMs, waitMs } = limits.figures;
 const DEADLINE = { timeoutMs: waitMs, timedOut: () => unavailable('the files are slow') };

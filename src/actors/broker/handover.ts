@@ -7,10 +7,10 @@
 //      leader by then, the others elect one when the connection closes.
 //   2. The new leader is the first connected, up-to-date voter among the shard's preferred replicas. Each shard prefers them in another
 //      order, so the shards are spread over the remaining brokers. Failing that, the group's number picks any connected, up-to-date voter.
-import { type BrokerId, type GroupId, groupNumber } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { RaftGroup } from '../raft/raft-group.ts';
+import { type BrokerId, type GroupId, groupNumber } from '../../core/base/ids.ts';
+import { limits } from '../../core/base/limits.ts';
+import type { Clock } from '../../streams/time/clock.ts';
+import type { RaftGroup } from '../cluster/raft/raft-group.ts';
 
 export interface HandOverPorts {
   readonly groups: Iterable<RaftGroup>;

@@ -1,9 +1,9 @@
 // What the brokers tell each other of their history, in their load reports (overload-watch.ts).
-import { isComplete } from '../../core/history/gaps.ts';
-import type { BrokerId } from '../../core/ids.ts';
+import { isComplete } from '../../core/data/history/gaps.ts';
+import type { BrokerId } from '../../core/base/ids.ts';
 import type { LoadReport } from '../../streams/envelope.ts';
-import type { HistoryStatus } from '../control/cluster-view.ts';
-import type { BrokerHistory } from '../history/broker-history.ts';
+import type { HistoryStatus } from '../cluster/control/cluster-view.ts';
+import type { BrokerHistory } from '../storage/history/broker-history.ts';
 
 export type HistoryReport = Pick<LoadReport, 'historyGaps' | 'unconvertedFiles'>;
 

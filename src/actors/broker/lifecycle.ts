@@ -4,12 +4,12 @@
 //   1. Calls are accepted while the broker is joining or serving, once the cluster is founded. Otherwise they are refused with UNAVAILABLE.
 //   2. After a failure, nothing is sent, acknowledged or written. `failed` emits the reason once.
 import { BehaviorSubject, ReplaySubject } from 'rxjs';
-import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
-import type { BrokerId, ClusterId } from '../../core/ids.ts';
+import { describeError, unavailable, VedetteError } from '../../core/base/errors.ts';
+import type { BrokerId, ClusterId } from '../../core/base/ids.ts';
 import { type BrokerEffect, brokerMachine } from '../../machines/broker.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import { runMachine } from '../../streams/run-machine.ts';
+import type { Clock } from '../../streams/time/clock.ts';
+import type { Inspector } from '../../streams/charts/inspector.ts';
+import { runMachine } from '../../streams/charts/run-machine.ts';
 
 export interface LifecyclePorts {
   readonly id: BrokerId;

@@ -1,10 +1,10 @@
 // Measures how long the queries of clients take. Queries of the brokers themselves are not included: those of alert rules, and the parts of a query
 // that one broker asks of another.
-import { createHistogram, type Histogram } from '../../core/histogram.ts';
-import { VedetteError } from '../../core/errors.ts';
+import { createHistogram, type Histogram } from '../../core/data/model/histogram.ts';
+import { VedetteError } from '../../core/base/errors.ts';
 import { doing } from '../../streams/activity.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { CallContext, MonitorService } from '../api/monitor-service.ts';
+import type { Clock } from '../../streams/time/clock.ts';
+import type { CallContext, MonitorService } from '../base/api/monitor-service.ts';
 
 export interface QueryFigures {
   readonly durations: Histogram;

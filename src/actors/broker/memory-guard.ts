@@ -1,13 +1,13 @@
 // Keeps a broker alive when memory runs short (machines/memory.ts): the oldest rows leave memory, and then long queries are refused. New
 // samples are always accepted.
-import { VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
+import { VedetteError } from '../../core/base/errors.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import { limits } from '../../core/base/limits.ts';
 import { type MemoryEffect, memoryMachine } from '../../machines/memory.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import { repeat } from '../../streams/repeat.ts';
-import { runMachine } from '../../streams/run-machine.ts';
+import type { Clock } from '../../streams/time/clock.ts';
+import type { Inspector } from '../../streams/charts/inspector.ts';
+import { repeat } from '../../streams/time/repeat.ts';
+import { runMachine } from '../../streams/charts/run-machine.ts';
 
 export interface MemoryGuard {
   /** The number of bytes of rows that may be in memory now. @param full the limit while there is enough memory. */

@@ -1,28 +1,28 @@
 // Finds out when the brokers themselves make heartbeats and rows wait, so that hosts are not blamed for it.
 //
 //   timer ─▶ row queue ─▶ probe ─▶ statechart (machines/overload.ts) ─▶ a report to every broker, once a second
-//   own waits, reports, missing reports ─▶ lost time ─▶ statecharts of hosts (machines/host-session.ts), alerts (alerts/excuses.ts)
+//   own waits, reports, missing reports ─▶ lost time ─▶ statecharts of hosts (machines/host-session.ts), alerts (alerts/judge/excuses.ts)
 //
 // Invariants
 //   1. The probe takes the way of an agent's batches, and a report takes the way of host heartbeats. So they wait when these do.
 //   2. Lost time is brought up to date when it is read, because after a pause the timer of a host may fire before the probe's.
 //   3. A broker that stays silent costs only the time that its agents need to leave it.
-import { CoveredTime } from '../../core/covered-time.ts';
-import type { BrokerId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
+import { CoveredTime } from '../../core/base/covered-time.ts';
+import type { BrokerId, Millis } from '../../core/base/ids.ts';
+import { limits } from '../../core/base/limits.ts';
 import type { LostTime } from '../../machines/host-session.ts';
 import { type OverloadEffect, overloadMachine } from '../../machines/overload.ts';
 import { consume } from '../../streams/channel.ts';
-import type { Clock } from '../../streams/clock.ts';
+import type { Clock } from '../../streams/time/clock.ts';
 import type { LoadReport } from '../../streams/envelope.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import { alignedDelay, repeat } from '../../streams/repeat.ts';
-import { runMachine } from '../../streams/run-machine.ts';
-import type { HistoryStatus } from '../control/cluster-view.ts';
-import type { Ingest } from '../ingest/ingest.ts';
-import type { Pacing } from '../ingest/pacing.ts';
-import type { RowQueue } from '../ingest/row-queue.ts';
-import type { Peers } from '../peers/peers.ts';
+import type { Inspector } from '../../streams/charts/inspector.ts';
+import { alignedDelay, repeat } from '../../streams/time/repeat.ts';
+import { runMachine } from '../../streams/charts/run-machine.ts';
+import type { HistoryStatus } from '../cluster/control/cluster-view.ts';
+import type { Ingest } from '../storage/ingest/ingest.ts';
+import type { Pacing } from '../storage/ingest/pacing.ts';
+import type { RowQueue } from '../storage/ingest/row-queue.ts';
+import type { Peers } from '../cluster/peers/peers.ts';
 import { type HistoryReport, historyStatus } from './history-reports.ts';
 import type { ClusterTrouble } from '../alerts/context.ts';
 
@@ -48,7 +48,7 @@ export interface OverloadWatchPorts {
   readonly queue: Pick<RowQueue, 'add'>;
   readonly sessions: () => Ingest['trouble'];
   readonly slowingForMs: Pacing['slowingForMs'];
-  /** True while this broker tells the receivers of the overload by itself (alerts/unrecorded-alarm.ts). */
+  /** True while this broker tells the receivers of the overload by itself (alerts/send/unrecorded-alarm.ts). */
   readonly isAnnouncing: () => boolean;
   /** The reports also tell the other brokers of a wrong clock. The broker's own rows cannot, because they have the wrong time. */
   readonly ownClock: () => Pick<LoadReport, 'doubtsClock' | 'countedMs'>;

@@ -1,18 +1,18 @@
-// The broker reports its own metrics as a host (core/own-hosts.ts), with an agent that has a session in this process. So they are stored like
+// The broker reports its own metrics as a host (core/data/model/own-hosts.ts), with an agent that has a session in this process. So they are stored like
 // all rows: while there is no quorum they wait on disk, and afterwards nothing is missing.
 import { Subject } from 'rxjs';
-import type { SeriesDefinition } from '../../core/frame.ts';
-import { quantileOf } from '../../core/histogram.ts';
-import type { AgentId, BrokerId, Millis } from '../../core/ids.ts';
-import { ownHostOf } from '../../core/own-hosts.ts';
-import { fromPromqlLabels } from '../../core/prometheus/series.ts';
-import { vedette } from '../../core/proto.ts';
-import type { Clock } from '../../streams/clock.ts';
+import type { SeriesDefinition } from '../../core/data/model/frame.ts';
+import { quantileOf } from '../../core/data/model/histogram.ts';
+import type { AgentId, BrokerId, Millis } from '../../core/base/ids.ts';
+import { ownHostOf } from '../../core/data/model/own-hosts.ts';
+import { fromPromqlLabels } from '../../core/data/prometheus/series.ts';
+import { vedette } from '../../core/data/proto/proto.ts';
+import type { Clock } from '../../streams/time/clock.ts';
 import type { Wire } from '../../streams/wire.ts';
 import { createAgent, type AgentPorts } from '../agent/agent.ts';
 import type { Collector } from '../agent/collector.ts';
-import type { MonitorService } from '../api/monitor-service.ts';
-import type { Metric } from '../api/metrics-text.ts';
+import type { MonitorService } from '../base/api/monitor-service.ts';
+import type { Metric } from '../base/api/metrics-text.ts';
 import type { Broker } from './broker.ts';
 
 export interface OwnRowsPorts

@@ -1,15 +1,15 @@
 // Connects the streams of messages from other brokers, and of opened and closed connections, to the parts of this broker that handle them.
 // The Raft groups and the heartbeats of hosts are given their streams when they are created.
 import { consume } from '../../streams/channel.ts';
-import type { Ingest } from '../ingest/ingest.ts';
-import type { ControlGroup } from '../control/control-group.ts';
-import type { PeerMessages } from '../peers/peer-messages.ts';
-import type { Peers } from '../peers/peers.ts';
-import type { RaftGroups } from '../peers/raft-groups.ts';
-import type { Rpc } from '../peers/rpc.ts';
-import type { ShardLeaders } from '../shard/placement/shard-leaders.ts';
-import type { SessionSpread } from '../ingest/session-spread.ts';
-import type { LostDisks } from '../control/lost-disks.ts';
+import type { Ingest } from '../storage/ingest/ingest.ts';
+import type { ControlGroup } from '../cluster/control/control-group.ts';
+import type { PeerMessages } from '../cluster/peers/peer-messages.ts';
+import type { Peers } from '../cluster/peers/peers.ts';
+import type { RaftGroups } from '../cluster/peers/raft-groups.ts';
+import type { Rpc } from '../cluster/peers/rpc.ts';
+import type { ShardLeaders } from '../cluster/shard/placement/shard-leaders.ts';
+import type { SessionSpread } from '../storage/ingest/session-spread.ts';
+import type { LostDisks } from '../cluster/control/lost-disks.ts';
 
 export interface PeerInboxPorts {
   readonly peers: Pick<Peers, 'opened' | 'closed' | 'views'>;

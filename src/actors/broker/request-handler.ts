@@ -1,18 +1,18 @@
 // Handles the requests of rpc.ts. All but `ping`, `snapshot` and `acceptLoss` need the leader of a group. If this broker is a member that does not lead,
 // its refusal names the leader, if it knows one.
-import { unreachable } from '../../core/assert.ts';
-import { doneResult } from '../../core/control/control-sessions.ts';
-import { describeError, VedetteError } from '../../core/errors.ts';
-import { type BrokerId, type GroupId, groupNumber, type ShardId } from '../../core/ids.ts';
-import { type NotDone, notDone } from '../../core/outcome.ts';
+import { unreachable } from '../../core/base/assert.ts';
+import { doneResult } from '../../core/features/control/control-sessions.ts';
+import { describeError, VedetteError } from '../../core/base/errors.ts';
+import { type BrokerId, type GroupId, groupNumber, type ShardId } from '../../core/base/ids.ts';
+import { type NotDone, notDone } from '../../core/data/cluster/outcome.ts';
 import type { RpcOutcome } from '../../streams/envelope.ts';
-import type { RaftGroup } from '../raft/raft-group.ts';
-import { decodeProposal, type RowProposal } from '../shard/row-proposal.ts';
-import type { SchemaCache } from '../shard/schemas.ts';
-import type { Shard } from '../shard/shard.ts';
-import type { ControlGroup } from '../control/control-group.ts';
-import type { RowQueue } from '../ingest/row-queue.ts';
-import type { Handler } from '../peers/rpc.ts';
+import type { RaftGroup } from '../cluster/raft/raft-group.ts';
+import { decodeProposal, type RowProposal } from '../cluster/shard/row-proposal.ts';
+import type { SchemaCache } from '../cluster/shard/schemas.ts';
+import type { Shard } from '../cluster/shard/shard.ts';
+import type { ControlGroup } from '../cluster/control/control-group.ts';
+import type { RowQueue } from '../storage/ingest/row-queue.ts';
+import type { Handler } from '../cluster/peers/rpc.ts';
 
 type Done = (outcome: RpcOutcome) => void;
 

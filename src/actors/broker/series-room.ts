@@ -1,9 +1,9 @@
 // The limits on the series of all shards at this broker.
-import { createSpareRoom, type TokenHosts } from '../../core/spare-room.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { ControlGroup } from '../control/control-group.ts';
-import { type SeriesLimits, seriesLimitsOf } from '../shard/series/series-limits.ts';
-import type { Shard } from '../shard/shard.ts';
+import { createSpareRoom, type TokenHosts } from '../../core/data/cluster/spare-room.ts';
+import type { Clock } from '../../streams/time/clock.ts';
+import type { ControlGroup } from '../cluster/control/control-group.ts';
+import { type SeriesLimits, seriesLimitsOf } from '../cluster/shard/series/series-limits.ts';
+import type { Shard } from '../cluster/shard/shard.ts';
 
 export interface SeriesRoomPorts {
   readonly control: Pick<ControlGroup, 'config'>;

@@ -3,14 +3,14 @@
 //
 // Invariant: attempts that keep failing are followed by a rest. During an attempt, the group takes no proposals, and the leader of the
 // control group sends no messages.
-import { cached } from '../../core/cached.ts';
-import { type BrokerId, groupNumber, type Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { repeat } from '../../streams/repeat.ts';
-import type { ControlGroup } from '../control/control-group.ts';
-import type { RaftGroups } from '../peers/raft-groups.ts';
-import type { RaftGroup } from '../raft/raft-group.ts';
+import { cached } from '../../core/base/cached.ts';
+import { type BrokerId, groupNumber, type Millis } from '../../core/base/ids.ts';
+import { limits } from '../../core/base/limits.ts';
+import type { Clock } from '../../streams/time/clock.ts';
+import { repeat } from '../../streams/time/repeat.ts';
+import type { ControlGroup } from '../cluster/control/control-group.ts';
+import type { RaftGroups } from '../cluster/peers/raft-groups.ts';
+import type { RaftGroup } from '../cluster/raft/raft-group.ts';
 
 export interface StallingLeaderPorts {
   readonly self: BrokerId;

@@ -1,11 +1,11 @@
 // Logs the events of the cluster, and the reasons why this broker cannot take requests.
 import type { Observable } from 'rxjs';
-import type { AgreedEvent } from '../../core/control/agreed-events.ts';
-import type { BrokerId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { durationText } from '../../core/units.ts';
+import type { AgreedEvent } from '../../core/features/control/agreed-events.ts';
+import type { BrokerId, Millis } from '../../core/base/ids.ts';
+import { limits } from '../../core/base/limits.ts';
+import { durationText } from '../../core/base/text/units.ts';
 import { consume } from '../../streams/channel.ts';
-import type { Clock } from '../../streams/clock.ts';
+import type { Clock } from '../../streams/time/clock.ts';
 
 export interface StatusLogPorts {
   readonly self: BrokerId;

@@ -1,7 +1,7 @@
 // The metrics of the additional storage.
-import type { Metric, MetricType } from '../api/metrics-text.ts';
+import type { Metric, MetricType } from '../base/api/metrics-text.ts';
 import type { Broker } from './broker.ts';
-import type { PoolFigures } from '../redis/pool.ts';
+import type { PoolFigures } from '../storage/redis/pool.ts';
 
 type PoolMetric = readonly [name: string, type: MetricType, help: string, of: (pool: PoolFigures) => number];
 

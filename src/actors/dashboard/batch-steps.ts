@@ -1,11 +1,11 @@
 // Gathers the steps of a followed host's rows from all brokers, and adds the dashboard's own.
 import { map } from 'rxjs';
-import { parseHostName } from '../../core/ids.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { dashboardRoute } from '../api/route.ts';
-import type { Json } from '../api/table/json.ts';
-import { StepLog } from '../follow/step-log.ts';
-import type { BrokerPool, KnownBroker } from './broker-pool.ts';
+import { parseHostName } from '../../core/base/ids.ts';
+import type { Clock } from '../../streams/time/clock.ts';
+import { dashboardRoute } from '../base/api/route.ts';
+import type { Json } from '../base/api/table/json.ts';
+import { StepLog } from '../query/follow/step-log.ts';
+import type { BrokerPool, KnownBroker } from './brokers/broker-pool.ts';
 import type { FetchJson } from './cluster-routes.ts';
 
 export function createBatchSteps(pool: BrokerPool, fetchJson: FetchJson, clock: Clock) {

@@ -1,17 +1,17 @@
 // Forwards requests about the cluster to the HTTP API of the brokers. For most of them, the response of any broker is enough.
-import { VedetteError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { asksForLogs } from '../api/caller.ts';
-import { type HttpReply, reply, type Route } from '../api/http-route.ts';
-import { errorForCaller, hasPingUrls, pathOfCall, seesPingUrls, withPingUrls } from '../checks/ping-urls.ts';
-import type { BrokerPool } from './broker-pool.ts';
-import { firstAnswer, isTimeout } from './first-answer.ts';
-import { unknownOutcome } from './unknown-outcome.ts';
-import { dashboardRoute, relayRoute } from '../api/route.ts';
-import { entryOf, type RouteKey, routeKeys, splitKey } from '../api/table/routes.ts';
-import { fillPath } from '../api/http-path.ts';
-import type { Json } from '../api/table/json.ts';
+import { VedetteError } from '../../core/base/errors.ts';
+import { limits } from '../../core/base/limits.ts';
+import type { Clock } from '../../streams/time/clock.ts';
+import { asksForLogs } from '../base/api/caller.ts';
+import { type HttpReply, reply, type Route } from '../base/api/http-route.ts';
+import { errorForCaller, hasPingUrls, pathOfCall, seesPingUrls, withPingUrls } from '../features/checks/ping-urls.ts';
+import type { BrokerPool } from './brokers/broker-pool.ts';
+import { firstAnswer, isTimeout } from './brokers/first-answer.ts';
+import { unknownOutcome } from './brokers/unknown-outcome.ts';
+import { dashboardRoute, relayRoute } from '../base/api/route.ts';
+import { entryOf, type RouteKey, routeKeys, splitKey } from '../base/api/table/routes.ts';
+import { fillPath } from '../base/api/http-path.ts';
+import type { Json } from '../base/api/table/json.ts';
 
 /** A change that a browser or command requests. */
 export interface ChangeRequest {

@@ -3,30 +3,30 @@
 //   browser ◀─ WebSocket ─ session ─ subscription ─▶ shared stream ─▶ one broker's stream, resumed at another by cursor
 //   browser ◀─ REST ─ routes ─▶ any broker that answers
 import type { Observable } from 'rxjs';
-import type { Clock } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
+import type { Clock } from '../../streams/time/clock.ts';
+import type { Inspector } from '../../streams/charts/inspector.ts';
 import type { Random } from '../../streams/random.ts';
-import type { Route } from '../api/http-route.ts';
-import type { MonitorClient } from '../api/monitor-client.ts';
-import type { ProcessFigures } from '../api/metrics-text.ts';
-import { hostRoutes } from '../queries/host-routes.ts';
-import { queryRoutes } from '../promql/query-routes.ts';
+import type { Route } from '../base/api/http-route.ts';
+import type { MonitorClient } from '../base/api/monitor-client.ts';
+import type { ProcessFigures } from '../base/api/metrics-text.ts';
+import { hostRoutes } from '../query/queries/host-routes.ts';
+import { queryRoutes } from '../query/promql/query-routes.ts';
 import { createBatchSteps } from './batch-steps.ts';
-import type { BrowserConnection } from './browser-connection.ts';
-import { type BrokerPool, createBrokerPool } from './broker-pool.ts';
-import { type BrowserSession, serveBrowser } from './browser-session.ts';
-import type { Chart } from '../inspector/chart.ts';
-import type { AskMachines } from '../inspector/machine-questions.ts';
-import { machineRoutes } from '../inspector/machine-routes.ts';
+import type { BrowserConnection } from './live/browser-connection.ts';
+import { type BrokerPool, createBrokerPool } from './brokers/broker-pool.ts';
+import { type BrowserSession, serveBrowser } from './live/browser-session.ts';
+import type { Chart } from '../base/inspector/chart.ts';
+import type { AskMachines } from '../base/inspector/machine-questions.ts';
+import { machineRoutes } from '../base/inspector/machine-routes.ts';
 import { clusterRoutes, createAskBrokers, type FetchJson, linkRoutes } from './cluster-routes.ts';
-import { dashboardRoute } from '../api/route.ts';
+import { dashboardRoute } from '../base/api/route.ts';
 import { keepLanes } from './lanes.ts';
 import { askAllProcesses } from './machines.ts';
-import { createLiveQueries } from './live-queries.ts';
-import { createSharedStreams } from './shared-streams.ts';
+import { createLiveQueries } from './live/live-queries.ts';
+import { createSharedStreams } from './live/shared-streams.ts';
 import { mapRoute } from './system-map.ts';
 import { processRoutes } from './process-routes.ts';
-import { pullRoutes } from './pull.ts';
+import { pullRoutes } from './live/pull.ts';
 
 export interface DashboardPorts {
   /** gRPC addresses of brokers, at least one. */

@@ -3,12 +3,12 @@
 //   page ──PUT /api/v1/faults/{id}──▶ dashboard ──channel to its parent──▶ vedette up ──SIGKILL, SIGTERM, SIGSTOP, SIGCONT──▶ broker
 //
 // Without `vedette up` there is no such channel, and no such route. Like all changes, faults need the role admin (transports/access.ts).
-import { VedetteError } from '../../core/errors.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { Route } from '../api/http-route.ts';
-import type { Fault, Supervisor } from '../processes/supervisor.ts';
-import { dashboardRoute } from '../api/route.ts';
-import type { Json } from '../api/table/json.ts';
+import { VedetteError } from '../../core/base/errors.ts';
+import type { Clock } from '../../streams/time/clock.ts';
+import type { Route } from '../base/api/http-route.ts';
+import type { Fault, Supervisor } from '../base/processes/supervisor.ts';
+import { dashboardRoute } from '../base/api/route.ts';
+import type { Json } from '../base/api/table/json.ts';
 
 const INJECTED_MAX = 40;
 

@@ -1,9 +1,9 @@
 // Routes for people who add a host: the values for the dialog "Add a host", and the archive to download.
 import { createReadStream } from 'node:fs';
-import { reply, type Route } from '../api/http-route.ts';
-import type { ProgramArchives } from '../stores/program-archive.ts';
-import type { BrokerPool } from './broker-pool.ts';
-import { route } from '../api/route.ts';
+import { reply, type Route } from '../base/api/http-route.ts';
+import type { ProgramArchives } from '../base/stores/program-archive.ts';
+import type { BrokerPool } from './brokers/broker-pool.ts';
+import { route } from '../base/api/route.ts';
 
 export interface InstallPorts {
   readonly pool: Pick<BrokerPool, 'brokers'>;

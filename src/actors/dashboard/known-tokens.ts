@@ -5,12 +5,12 @@
 // The short wait shows a broker that hangs, or a connection that is lost unnoticed. Neither matters if the only broker is on this host: no
 // other one could revoke a token. That broker may wait much longer.
 import { Subject } from 'rxjs';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { poll } from '../../streams/poll.ts';
-import type { Json } from '../api/table/json.ts';
-import { REFUSED_DASHBOARD, type Token, type Tokens } from '../access/tokens.ts';
-import type { BrokerPool } from './broker-pool.ts';
+import { limits } from '../../core/base/limits.ts';
+import type { Clock } from '../../streams/time/clock.ts';
+import { poll } from '../../streams/time/poll.ts';
+import type { Json } from '../base/api/table/json.ts';
+import { REFUSED_DASHBOARD, type Token, type Tokens } from '../cluster/access/tokens.ts';
+import type { BrokerPool } from './brokers/broker-pool.ts';
 import type { FetchJson } from './cluster-routes.ts';
 
 export interface KnownTokensPorts {

@@ -1,12 +1,12 @@
 // Remembers the past of the control group's members, because a broker that has died cannot tell it. Each round asks for one state, and only
 // a change costs more.
-import { limits } from '../../core/limits.ts';
-import { type Past, UNKNOWN, withAnswer, withSilence } from '../../core/machine-past.ts';
-import { TRANSITIONS_KEPT } from '../../streams/inspector.ts';
-import { poll, type Polling } from '../../streams/poll.ts';
-import type { Json } from '../api/table/json.ts';
-import type { AskMachines, MachineList, OtherProcess } from '../inspector/machine-questions.ts';
-import { machinesOf } from './broker-machines.ts';
+import { limits } from '../../core/base/limits.ts';
+import { type Past, UNKNOWN, withAnswer, withSilence } from '../../core/data/cluster/machine-past.ts';
+import { TRANSITIONS_KEPT } from '../../streams/charts/inspector.ts';
+import { poll, type Polling } from '../../streams/time/poll.ts';
+import type { Json } from '../base/api/table/json.ts';
+import type { AskMachines, MachineList, OtherProcess } from '../base/inspector/machine-questions.ts';
+import { machinesOf } from './brokers/broker-machines.ts';
 import type { MachinePorts } from './machines.ts';
 
 export interface Lanes extends Polling {

@@ -1,13 +1,13 @@
 // Logging in to the dashboard with a token or a link. The browser keeps the token in a cookie that scripts cannot read. The dashboard stores nothing, so a login
 // survives its restart, and is valid on every dashboard that is reached under the same host name.
-import { VedetteError } from '../../core/errors.ts';
-import { parseUrl } from '../../core/url.ts';
-import { localCaller, mayCall } from '../api/caller.ts';
-import { sessionCookie, tokenIn } from '../access/token-header.ts';
-import { loginProblemOf, type Token } from '../access/tokens.ts';
-import { type Reply, reply, type Route } from '../api/http-route.ts';
-import { route } from '../api/route.ts';
-import type { BrokerLogins } from './broker-logins.ts';
+import { VedetteError } from '../../core/base/errors.ts';
+import { parseUrl } from '../../core/base/net/url.ts';
+import { localCaller, mayCall } from '../base/api/caller.ts';
+import { sessionCookie, tokenIn } from '../cluster/access/token-header.ts';
+import { loginProblemOf, type Token } from '../cluster/access/tokens.ts';
+import { type Reply, reply, type Route } from '../base/api/http-route.ts';
+import { route } from '../base/api/route.ts';
+import type { BrokerLogins } from './brokers/broker-logins.ts';
 
 export interface LoginPorts {
   /** Finds the token. A wrong token is rejected only after a delay. Rejects with UNAUTHENTICATED. */

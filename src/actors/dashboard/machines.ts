@@ -1,10 +1,10 @@
 // Requests for statecharts. The dashboard forwards them to all brokers and to `vedette up`, and draws the charts.
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import { isVote } from '../../streams/message-log.ts';
-import type { Chart } from '../inspector/chart.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import { limits } from '../../core/base/limits.ts';
+import type { Clock } from '../../streams/time/clock.ts';
+import type { Inspector } from '../../streams/charts/inspector.ts';
+import { isVote } from '../../streams/charts/message-log.ts';
+import type { Chart } from '../base/inspector/chart.ts';
 import {
   type AskMachines,
   answerMachines,
@@ -12,12 +12,12 @@ import {
   type MachineList,
   type OtherProcess,
   type SeenMessages,
-} from '../inspector/machine-questions.ts';
-import { pairMessages } from '../inspector/pair-messages.ts';
-import { machinesOf } from './broker-machines.ts';
-import type { BrokerPool } from './broker-pool.ts';
+} from '../base/inspector/machine-questions.ts';
+import { pairMessages } from '../base/inspector/pair-messages.ts';
+import { machinesOf } from './brokers/broker-machines.ts';
+import type { BrokerPool } from './brokers/broker-pool.ts';
 import type { FetchJson } from './cluster-routes.ts';
-import type { Json } from '../api/table/json.ts';
+import type { Json } from '../base/api/table/json.ts';
 
 /** A message that arrived in the requested time may have been sent this long before it. */
 const TRANSIT_MS: Millis = 1_000;

@@ -1,8 +1,8 @@
 // An installed dashboard tells the brokers that it runs, and the state of its certificate. They alert when no dashboard does.
-import { limits } from '../../core/limits.ts';
-import type { DashboardReport } from '../../core/upkeep/reports.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { fillPath } from '../api/http-path.ts';
+import { limits } from '../../core/base/limits.ts';
+import type { DashboardReport } from '../../core/features/upkeep/reports.ts';
+import type { Clock } from '../../streams/time/clock.ts';
+import { fillPath } from '../base/api/http-path.ts';
 import type { AskBrokers } from './cluster-routes.ts';
 
 export interface PresencePorts {

@@ -1,12 +1,12 @@
 // The routes for the dashboard's own metrics and readiness.
-import { describeError } from '../../core/errors.ts';
-import { reply, type Route } from '../api/http-route.ts';
-import { histogramText, type Metric, metricsText, type ProcessFigures, processMetrics } from '../api/metrics-text.ts';
-import type { BrokerPool, KnownBroker } from './broker-pool.ts';
+import { describeError } from '../../core/base/errors.ts';
+import { reply, type Route } from '../base/api/http-route.ts';
+import { histogramText, type Metric, metricsText, type ProcessFigures, processMetrics } from '../base/api/metrics-text.ts';
+import type { BrokerPool, KnownBroker } from './brokers/broker-pool.ts';
 import type { FetchJson } from './cluster-routes.ts';
-import { dashboardRoute } from '../api/route.ts';
-import { commonRoutes } from '../api/common-routes.ts';
-import type { Json } from '../api/table/json.ts';
+import { dashboardRoute } from '../base/api/route.ts';
+import { commonRoutes } from '../base/api/common-routes.ts';
+import type { Json } from '../base/api/table/json.ts';
 
 export interface ProcessRoutesPorts {
   readonly pool: Pick<BrokerPool, 'brokers' | 'durations'>;

@@ -1,11 +1,11 @@
 // Keeps the certificate of --domain fresh. It is renewed when a third of its life is left, which suits lives of days and of months.
-import { describeError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { CertificateReport } from '../../core/upkeep/reports.ts';
-import { ageText } from '../../core/units.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { poll } from '../../streams/poll.ts';
+import { describeError } from '../../core/base/errors.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import { limits } from '../../core/base/limits.ts';
+import type { CertificateReport } from '../../core/features/upkeep/reports.ts';
+import { ageText } from '../../core/base/text/units.ts';
+import type { Clock } from '../../streams/time/clock.ts';
+import { poll } from '../../streams/time/poll.ts';
 
 export interface Validity {
   readonly fromMs: Millis;

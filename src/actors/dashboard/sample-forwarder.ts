@@ -2,14 +2,14 @@
 //
 // All go to the same broker until it fails or hangs. That broker knows their labels, and sends the heartbeats of their hosts. If several did, one
 // that had missed the last `up` of a host would keep it online.
-import { unavailable, VedetteError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import type { vedette } from '../../core/proto.ts';
-import { sizeText } from '../../core/units.ts';
-import type { ReporterPorts } from '../agent/broker-link.ts';
-import type { MonitorClient } from '../api/monitor-client.ts';
-import type { SampleIntake } from '../protocols/sample-intake.ts';
-import { firstAnswer } from './first-answer.ts';
+import { unavailable, VedetteError } from '../../core/base/errors.ts';
+import { limits } from '../../core/base/limits.ts';
+import type { vedette } from '../../core/data/proto/proto.ts';
+import { sizeText } from '../../core/base/text/units.ts';
+import type { ReporterPorts } from '../agent/link/broker-link.ts';
+import type { MonitorClient } from '../base/api/monitor-client.ts';
+import type { SampleIntake } from '../storage/protocols/sample-intake.ts';
+import { firstAnswer } from './brokers/first-answer.ts';
 
 export interface SampleForwarderPorts extends Pick<ReporterPorts, 'brokers' | 'clock' | 'random'> {
   readonly clients: (address: string) => Pick<MonitorClient, 'write'>;

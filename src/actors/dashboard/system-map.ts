@@ -1,12 +1,12 @@
 // Gathers the states and counters of all brokers and of this dashboard, for the page "Map". The size of the answer does not depend on the
 // number of agents, and brokers are asked only while somebody looks.
-import type { Clock } from '../../streams/clock.ts';
-import { sleep } from '../../streams/sleep.ts';
-import type { Route } from '../api/http-route.ts';
-import { dashboardRoute } from '../api/route.ts';
-import type { Json } from '../api/table/json.ts';
-import { pathOf } from '../inspector/machine-routes.ts';
-import type { BrokerPool, KnownBroker } from './broker-pool.ts';
+import type { Clock } from '../../streams/time/clock.ts';
+import { sleep } from '../../streams/time/sleep.ts';
+import type { Route } from '../base/api/http-route.ts';
+import { dashboardRoute } from '../base/api/route.ts';
+import type { Json } from '../base/api/table/json.ts';
+import { pathOf } from '../base/inspector/machine-routes.ts';
+import type { BrokerPool, KnownBroker } from './brokers/broker-pool.ts';
 import type { FetchJson } from './cluster-routes.ts';
 import type { Lanes } from './lanes.ts';
 

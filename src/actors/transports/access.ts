@@ -14,17 +14,17 @@ import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { TLSSocket } from 'node:tls';
 import { NEVER } from 'rxjs';
-import { invalidArgument, unavailable, VedetteError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { MINUTE_MS } from '../../core/units.ts';
-import { parseUrl } from '../../core/url.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import { createRealClock } from '../../streams/real-clock.ts';
-import { alignedDelay } from '../../streams/repeat.ts';
+import { invalidArgument, unavailable, VedetteError } from '../../core/base/errors.ts';
+import { limits } from '../../core/base/limits.ts';
+import { MINUTE_MS } from '../../core/base/text/units.ts';
+import { parseUrl } from '../../core/base/net/url.ts';
+import type { Clock, Timer } from '../../streams/time/clock.ts';
+import { createRealClock } from '../../streams/time/real-clock.ts';
+import { alignedDelay } from '../../streams/time/repeat.ts';
 import { withBudget } from '../../streams/warning-budget.ts';
-import { type Access, type Caller, type CertificateRole, checkRole } from '../api/caller.ts';
-import { GRPC_ACCESS } from '../access/rules.ts';
-import { bearerIn, type Headers, tokenIn } from '../access/token-header.ts';
+import { type Access, type Caller, type CertificateRole, checkRole } from '../base/api/caller.ts';
+import { GRPC_ACCESS } from '../cluster/access/rules.ts';
+import { bearerIn, type Headers, tokenIn } from '../cluster/access/token-header.ts';
 import {
   findToken,
   hasExpired,
@@ -34,8 +34,8 @@ import {
   type Token,
   type Tokens,
   tokenWithId,
-} from '../access/tokens.ts';
-import type { BodyKind } from '../api/http-route.ts';
+} from '../cluster/access/tokens.ts';
+import type { BodyKind } from '../base/api/http-route.ts';
 import { roleIn } from './certificates.ts';
 import { isLoopback } from './loopback.ts';
 

@@ -3,13 +3,13 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { Server, Socket } from 'node:net';
 import { join } from 'node:path';
 import type { experimental } from '@grpc/grpc-js';
-import { describeError, VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { CertificateReport } from '../../core/upkeep/reports.ts';
-import { countText, DAY_MS } from '../../core/units.ts';
-import type { CertificateRole } from '../api/caller.ts';
-import { readPemFile } from '../stores/user-file.ts';
+import { describeError, VedetteError } from '../../core/base/errors.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import { limits } from '../../core/base/limits.ts';
+import type { CertificateReport } from '../../core/features/upkeep/reports.ts';
+import { countText, DAY_MS } from '../../core/base/text/units.ts';
+import type { CertificateRole } from '../base/api/caller.ts';
+import { readPemFile } from '../base/stores/user-file.ts';
 
 interface Pair {
   readonly cert: Buffer;

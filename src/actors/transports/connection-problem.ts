@@ -1,5 +1,5 @@
 // Describes problems with connections: why a broker cannot be reached and what to do about it, and why a server cannot listen.
-import { describeError, NOTHING_LISTENS, VedetteError } from '../../core/errors.ts';
+import { describeError, NOTHING_LISTENS, VedetteError } from '../../core/base/errors.ts';
 
 const RENEW = 'run "vedette certs init" again, and copy the new files to its host';
 

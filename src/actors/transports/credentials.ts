@@ -12,7 +12,7 @@ import {
 import { type Certificates, roleIn } from './certificates.ts';
 import { BufferedChannel } from './grpc/buffered-channel.ts';
 import { SocketChannel } from './grpc/socket-channel.ts';
-import { splitAddress } from '../../core/units.ts';
+import { splitAddress } from '../../core/base/text/units.ts';
 
 export interface Credentials {
   /** The token that is sent with every call; null if there is none. */

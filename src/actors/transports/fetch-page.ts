@@ -1,7 +1,7 @@
 // Gets a page of metrics over HTTP, piece by piece.
 import { StringDecoder } from 'node:string_decoder';
-import { limits } from '../../core/limits.ts';
-import type { PageOptions } from '../agent/scrape/config-ports.ts';
+import { limits } from '../../core/base/limits.ts';
+import type { PageOptions } from '../agent/watch/scrape/config-ports.ts';
 import { beginningOf, type HttpOptions, httpRequest } from './outgoing/http-client.ts';
 
 const HEADERS = { accept: 'text/plain;version=0.0.4,*/*;q=0.1', 'accept-encoding': 'gzip' };

@@ -1,9 +1,9 @@
 // Implements RedisLink with ioredis. Most of its automatic error handling is turned off. Otherwise it would queue commands without a
 // limit, repeat commands that may have been carried out, and write to a primary that was replaced.
 import { Cluster, Command, Redis, type RedisOptions } from 'ioredis';
-import { describeError, invalidArgument } from '../../core/errors.ts';
-import type { RedisStorage } from '../../core/storage-url.ts';
-import { splitAddress } from '../../core/units.ts';
+import { describeError, invalidArgument } from '../../core/base/errors.ts';
+import type { RedisStorage } from '../../core/base/net/storage-url.ts';
+import { splitAddress } from '../../core/base/text/units.ts';
 import type {
   ReplyCallback,
   OpenRedisLink,
@@ -11,8 +11,8 @@ import type {
   RedisLink,
   RedisLinkEvents,
   RedisRole,
-} from '../redis/link.ts';
-import { readPemFile } from '../stores/user-file.ts';
+} from '../storage/redis/link.ts';
+import { readPemFile } from '../base/stores/user-file.ts';
 
 /** The timeout that detects a frozen or unreachable server. */
 const SILENCE_MS = 2_000;

@@ -1,11 +1,11 @@
 // Sends the requests of Prometheus's remote write protocol over HTTP.
 import SnappyJS from 'snappyjs';
-import { describeError, invalidArgument, unavailable } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { quotedAddress } from '../../core/secrets.ts';
-import { checkLogin } from '../../core/url-login.ts';
-import { isUrl, toUrl } from '../../core/url.ts';
-import type { RemoteWriteTarget } from '../protocols/remote-writers.ts';
+import { describeError, invalidArgument, unavailable } from '../../core/base/errors.ts';
+import { limits } from '../../core/base/limits.ts';
+import { quotedAddress } from '../../core/base/net/secrets.ts';
+import { checkLogin } from '../../core/base/net/url-login.ts';
+import { isUrl, toUrl } from '../../core/base/net/url.ts';
+import type { RemoteWriteTarget } from '../features/remote-write/remote-writers.ts';
 import { beginningOf, type HttpOptions, httpRequest, retryAfterOf } from './outgoing/http-client.ts';
 
 const ANSWER_SHOWN = 200;

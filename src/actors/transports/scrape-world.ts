@@ -2,12 +2,12 @@
 import { constants } from 'node:fs';
 import { Resolver } from 'node:dns/promises';
 import { open, readdir, readFile } from 'node:fs/promises';
-import { decodeText } from '../../core/decode-text.ts';
-import { limits } from '../../core/limits.ts';
-import type { DnsRecord } from '../../core/scrape-targets/found-targets.ts';
-import type { DnsType } from '../../core/scrape-targets/source-settings.ts';
-import { sizeText } from '../../core/units.ts';
-import type { ConfigFiles } from '../agent/scrape/config-ports.ts';
+import { decodeText } from '../../core/base/text/decode-text.ts';
+import { limits } from '../../core/base/limits.ts';
+import type { DnsRecord } from '../../core/host/scrape-targets/found-targets.ts';
+import type { DnsType } from '../../core/host/scrape-targets/source-settings.ts';
+import { sizeText } from '../../core/base/text/units.ts';
+import type { ConfigFiles } from '../agent/watch/scrape/config-ports.ts';
 
 const { configBytesMax } = limits.scrape;
 const hasCode = (error: unknown, ...codes: string[]): boolean =>

@@ -2,8 +2,8 @@
 import { BlockList } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { connect, createSecureContext, type SecureContext } from 'node:tls';
-import { limits } from '../../core/limits.ts';
-import type { Answer, TlsClient } from '../agent/certificates/watch-certificates.ts';
+import { limits } from '../../core/base/limits.ts';
+import type { Answer, TlsClient } from '../agent/watch/certificates/watch-certificates.ts';
 
 /** The address of a rootless container may be that of another machine. */
 function isOnBridge(address: string): boolean {

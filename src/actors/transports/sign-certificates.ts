@@ -2,8 +2,8 @@
 import 'reflect-metadata';
 import { isIP } from 'node:net';
 import * as x509 from '@peculiar/x509';
-import { DAY_MS } from '../../core/units.ts';
-import type { CertificateRole } from '../api/caller.ts';
+import { DAY_MS } from '../../core/base/text/units.ts';
+import type { CertificateRole } from '../base/api/caller.ts';
 import { AUTHORITY_NAME } from './certificates.ts';
 
 export interface Signed {

@@ -1,5 +1,5 @@
 // Runs the encoding and decoding of large messages in turns (streams/run-work.ts). Transports have no Clock, and always use real time.
-import type { Work } from '../../core/work.ts';
+import type { Work } from '../../core/base/work.ts';
 import { runWork } from '../../streams/run-work.ts';
 
 const realTime = { monotonic: () => performance.now(), defer: (run: () => void) => void setImmediate(run) };

@@ -1,18 +1,18 @@
 // `vedette api`: one request to the HTTP API of a broker. On a server, it needs no address, certificate or token, as curl does.
 import { text } from 'node:stream/consumers';
-import type { Json } from '../actors/api/table/json.ts';
-import type { Method } from '../actors/api/table/routes.ts';
-import { describeError, invalidArgument } from '../core/errors.ts';
-import { limits } from '../core/limits.ts';
-import { parseAddresses } from '../core/units.ts';
-import { parseUrl } from '../core/url.ts';
-import { brokersFlag } from './cluster/ask-cluster.ts';
-import { createAskAny, listBrokers } from './common/ask-brokers.ts';
-import { adminCredentialsOf, credentialFlags } from './common/connect.ts';
-import type { Command, Values } from './common/flags.ts';
-import { jsonLine } from './common/printable.ts';
-import { hint } from './common/process.ts';
-import { SUMMARIES } from './summaries.ts';
+import type { Json } from '../../actors/base/api/table/json.ts';
+import type { Method } from '../../actors/base/api/table/routes.ts';
+import { describeError, invalidArgument } from '../../core/base/errors.ts';
+import { limits } from '../../core/base/limits.ts';
+import { parseAddresses } from '../../core/base/text/units.ts';
+import { parseUrl } from '../../core/base/net/url.ts';
+import { brokersFlag } from '../common/ask-cluster.ts';
+import { createAskAny, listBrokers } from '../common/ask-brokers.ts';
+import { adminCredentialsOf, credentialFlags } from '../common/connect.ts';
+import type { Command, Values } from '../common/flags.ts';
+import { jsonLine } from '../common/print/printable.ts';
+import { hint } from '../common/process/process.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 const METHODS: readonly Method[] = ['GET', 'POST', 'PUT', 'DELETE'];
 /** A query may take this much longer than other requests. */

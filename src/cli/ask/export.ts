@@ -1,27 +1,27 @@
 // `vedette export`: writes the history of one broker, which may be running or not, as Parquet files.
 import { existsSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve, sep } from 'node:path';
-import { listFiles } from '../actors/history/listed-files.ts';
+import { listFiles } from '../../actors/storage/history/files/listed-files.ts';
 import {
   type ExportJob,
   exportedIn,
   exportFile,
   type ExportPorts,
   jobsOf,
-} from '../actors/history/parquet/export-files.ts';
-import { createParquetEngine } from '../actors/history/parquet/parquet-engine.ts';
-import type { Disk } from '../actors/stores/disk.ts';
-import { readIdentity } from '../actors/stores/identity.ts';
-import { createNodeDisk } from '../actors/stores/node-disk.ts';
-import { cached } from '../core/cached.ts';
-import { invalidArgument, VedetteError } from '../core/errors.ts';
-import { covers, type HistoryFile } from '../core/history/files.ts';
-import type { Command, Values } from './common/flags.ts';
-import { findBroker, historyDataFlag, NO_FILES, temporaryDirectory } from './common/local-history.ts';
-import { jsonLine, printable } from './common/printable.ts';
-import { hint } from './common/process.ts';
-import { openProgress } from './common/progress.ts';
-import { SUMMARIES } from './summaries.ts';
+} from '../../actors/storage/history/parquet/export-files.ts';
+import { createParquetEngine } from '../../actors/storage/history/parquet/parquet-engine.ts';
+import type { Disk } from '../../actors/base/stores/disk/disk.ts';
+import { readIdentity } from '../../actors/base/stores/identity.ts';
+import { createNodeDisk } from '../../actors/base/stores/disk/node-disk.ts';
+import { cached } from '../../core/base/cached.ts';
+import { invalidArgument, VedetteError } from '../../core/base/errors.ts';
+import { covers, type HistoryFile } from '../../core/data/history/files.ts';
+import type { Command, Values } from '../common/flags.ts';
+import { findBroker, historyDataFlag, NO_FILES, temporaryDirectory } from '../common/local-history.ts';
+import { jsonLine, printable } from '../common/print/printable.ts';
+import { hint } from '../common/process/process.ts';
+import { openProgress } from '../common/print/progress.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export const exportCommand: Command = {
   name: 'export',

@@ -1,18 +1,18 @@
-import type { HostsAnswer } from '../actors/queries/fetch-hosts.ts';
-import { adminDefinition } from '../actors/transports/grpc/grpc-definitions.ts';
-import { didYouMean } from '../core/did-you-mean.ts';
-import { invalidArgument } from '../core/errors.ts';
-import { parseHostName } from '../core/ids.ts';
-import { instanceName } from '../core/instances.ts';
-import type { HostService } from '../core/services/host-service.ts';
-import { ageText } from '../core/units.ts';
-import { askCluster, brokersFlag } from './cluster/ask-cluster.ts';
-import { adminClientOf, credentialFlags } from './common/connect.ts';
-import type { Command, Values } from './common/flags.ts';
-import { paintFor } from './common/paint.ts';
-import { jsonLine, printable } from './common/printable.ts';
-import { cell, table } from './common/table.ts';
-import { SUMMARIES } from './summaries.ts';
+import type { HostsAnswer } from '../../actors/query/queries/fetch-hosts.ts';
+import { adminDefinition } from '../../actors/transports/grpc/grpc-definitions.ts';
+import { didYouMean } from '../../core/base/text/did-you-mean.ts';
+import { invalidArgument } from '../../core/base/errors.ts';
+import { parseHostName } from '../../core/base/ids.ts';
+import { instanceName } from '../../core/base/instances.ts';
+import type { HostService } from '../../core/data/model/host-service.ts';
+import { ageText } from '../../core/base/text/units.ts';
+import { askCluster, brokersFlag } from '../common/ask-cluster.ts';
+import { adminClientOf, credentialFlags } from '../common/connect.ts';
+import type { Command, Values } from '../common/flags.ts';
+import { paintFor } from '../common/print/paint.ts';
+import { jsonLine, printable } from '../common/print/printable.ts';
+import { cell, table } from '../common/print/table.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export const hostsCommand: Command = {
   name: 'hosts',

@@ -1,19 +1,19 @@
 // `vedette logs`: searches the logs of hosts, and follows them.
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Json } from '../actors/api/table/json.ts';
-import { describeError, invalidArgument, VedetteError } from '../core/errors.ts';
-import { limits } from '../core/limits.ts';
-import { ERR, PRIORITIES, WARNING } from '../core/log-search/priorities.ts';
-import { countText } from '../core/units.ts';
-import { brokersFlag } from './cluster/ask-cluster.ts';
-import { findBrokers } from './common/ask-brokers.ts';
-import { credentialFlags } from './common/connect.ts';
-import type { Command, Flag, Values } from './common/flags.ts';
-import { paintFor } from './common/paint.ts';
-import { jsonLine } from './common/printable.ts';
-import { hint } from './common/process.ts';
-import { localTime, periodOf, sinceFlag, untilFlag } from './common/time-range.ts';
-import { SUMMARIES } from './summaries.ts';
+import type { Json } from '../../actors/base/api/table/json.ts';
+import { describeError, invalidArgument, VedetteError } from '../../core/base/errors.ts';
+import { limits } from '../../core/base/limits.ts';
+import { ERR, PRIORITIES, WARNING } from '../../core/host/log-search/priorities.ts';
+import { countText } from '../../core/base/text/units.ts';
+import { brokersFlag } from '../common/ask-cluster.ts';
+import { findBrokers } from '../common/ask-brokers.ts';
+import { credentialFlags } from '../common/connect.ts';
+import type { Command, Flag, Values } from '../common/flags.ts';
+import { paintFor } from '../common/print/paint.ts';
+import { jsonLine } from '../common/print/printable.ts';
+import { hint } from '../common/process/process.ts';
+import { localTime, periodOf, sinceFlag, untilFlag } from '../common/time-range.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 type Answer = Json<'LogLines'>;
 type Search = (more: Readonly<Record<string, string>>) => Promise<Answer>;

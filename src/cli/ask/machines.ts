@@ -1,21 +1,21 @@
 // `vedette machines`: shows the running statecharts of brokers and agents.
-import { machinesOf } from '../actors/dashboard/broker-machines.ts';
-import type { Arrow, Box, Chart } from '../actors/inspector/chart.ts';
-import { type AskMachines, gatherMachines, type MachineList } from '../actors/inspector/machine-questions.ts';
-import { invalidArgument, VedetteError } from '../core/errors.ts';
-import { limits } from '../core/limits.ts';
-import { parseAddresses } from '../core/units.ts';
-import type { MachineDetail } from '../streams/inspector.ts';
-import { listBrokers } from './common/ask-brokers.ts';
-import { brokersFlag } from './cluster/ask-cluster.ts';
-import { adminCredentialsOf, credentialFlags } from './common/connect.ts';
-import { createFetchJson } from './common/fetch-json.ts';
-import { patiently } from './common/patience.ts';
-import type { Command, Values } from './common/flags.ts';
-import { type Paint, paintFor } from './common/paint.ts';
-import { jsonLine, printableValue } from './common/printable.ts';
-import { hint } from './common/process.ts';
-import { SUMMARIES } from './summaries.ts';
+import { machinesOf } from '../../actors/dashboard/brokers/broker-machines.ts';
+import type { Arrow, Box, Chart } from '../../actors/base/inspector/chart.ts';
+import { type AskMachines, gatherMachines, type MachineList } from '../../actors/base/inspector/machine-questions.ts';
+import { invalidArgument, VedetteError } from '../../core/base/errors.ts';
+import { limits } from '../../core/base/limits.ts';
+import { parseAddresses } from '../../core/base/text/units.ts';
+import type { MachineDetail } from '../../streams/charts/inspector.ts';
+import { listBrokers } from '../common/ask-brokers.ts';
+import { brokersFlag } from '../common/ask-cluster.ts';
+import { adminCredentialsOf, credentialFlags } from '../common/connect.ts';
+import { createFetchJson } from '../common/fetch-json.ts';
+import { patiently } from '../common/patience.ts';
+import type { Command, Values } from '../common/flags.ts';
+import { type Paint, paintFor } from '../common/print/paint.ts';
+import { jsonLine, printableValue } from '../common/print/printable.ts';
+import { hint } from '../common/process/process.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export const machinesCommand: Command = {
   name: 'machines',

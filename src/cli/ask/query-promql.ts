@@ -1,15 +1,15 @@
 // `vedette query` with a PromQL query: a table of the values at one time, or a trend for each series.
-import type { Json } from '../actors/api/table/json.ts';
-import { invalidArgument } from '../core/errors.ts';
-import type { Millis } from '../core/ids.ts';
-import { significant } from '../core/rounding.ts';
-import { countText, parseDuration } from '../core/units.ts';
-import type { Ask } from './cluster/ask-cluster.ts';
-import type { Values } from './common/flags.ts';
-import { type Paint, paintFor, widthOf } from './common/paint.ts';
-import { jsonLine, printable } from './common/printable.ts';
-import { cell, table } from './common/table.ts';
-import { localTime, type Period } from './common/time-range.ts';
+import type { Json } from '../../actors/base/api/table/json.ts';
+import { invalidArgument } from '../../core/base/errors.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import { significant } from '../../core/base/text/rounding.ts';
+import { countText, parseDuration } from '../../core/base/text/units.ts';
+import type { Ask } from '../common/ask-cluster.ts';
+import type { Values } from '../common/flags.ts';
+import { type Paint, paintFor, widthOf } from '../common/print/paint.ts';
+import { jsonLine, printable } from '../common/print/printable.ts';
+import { cell, table } from '../common/print/table.ts';
+import { localTime, type Period } from '../common/time-range.ts';
 import { querySeries } from './query-screen.ts';
 
 type Result = Json<'PrometheusResult'>;

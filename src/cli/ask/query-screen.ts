@@ -1,10 +1,10 @@
 // The table of `vedette query`, with a trend for each series.
-import type { Json } from '../actors/api/table/json.ts';
-import type { Millis } from '../core/ids.ts';
-import type { Unencoded } from './cluster/ask-cluster.ts';
-import { isShare, shorten, sparkline, valueText } from './common/figures-text.ts';
-import type { Paint } from './common/paint.ts';
-import { printable } from './common/printable.ts';
+import type { Json } from '../../actors/base/api/table/json.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import type { Unencoded } from '../common/ask-cluster.ts';
+import { isShare, shorten, sparkline, valueText } from '../common/print/figures-text.ts';
+import type { Paint } from '../common/print/paint.ts';
+import { printable } from '../common/print/printable.ts';
 
 export type HostSeries = Unencoded<Omit<Json<'HostMetrics'>, 'hostId'>>;
 

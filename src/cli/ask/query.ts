@@ -1,18 +1,18 @@
 // `vedette query`: the metrics of one host, or the result of a PromQL query.
-import { invalidArgument, VedetteError } from '../core/errors.ts';
-import { parseHostName } from '../core/ids.ts';
-import { parseDuration } from '../core/units.ts';
-import { type Ask, askCluster, brokersFlag } from './cluster/ask-cluster.ts';
-import { credentialFlags } from './common/connect.ts';
-import type { Command, Values } from './common/flags.ts';
-import { paintFor, widthOf } from './common/paint.ts';
-import { jsonLine } from './common/printable.ts';
-import { withNearestHost } from './common/nearest-host.ts';
-import { type Period, periodOf, SINCE_HELP, stepFlag, stepOf, untilFlag } from './common/time-range.ts';
-import { functionFlag, isCounter, newestColumns } from './common/default-function.ts';
+import { invalidArgument, VedetteError } from '../../core/base/errors.ts';
+import { parseHostName } from '../../core/base/ids.ts';
+import { parseDuration } from '../../core/base/text/units.ts';
+import { type Ask, askCluster, brokersFlag } from '../common/ask-cluster.ts';
+import { credentialFlags } from '../common/connect.ts';
+import type { Command, Values } from '../common/flags.ts';
+import { paintFor, widthOf } from '../common/print/paint.ts';
+import { jsonLine } from '../common/print/printable.ts';
+import { withNearestHost } from '../common/nearest-host.ts';
+import { type Period, periodOf, SINCE_HELP, stepFlag, stepOf, untilFlag } from '../common/time-range.ts';
+import { functionFlag, isCounter, newestColumns } from '../common/default-function.ts';
 import { askPromql, hasSeries, printPromql } from './query-promql.ts';
 import { type HostSeries, nameOf, querySeries, withEmptySteps } from './query-screen.ts';
-import { SUMMARIES } from './summaries.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 const [SINCE, STEP] = ['1h', '10s'];
 

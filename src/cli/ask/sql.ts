@@ -2,20 +2,20 @@
 // `minutes` has a summary of each series for each minute.
 import { resolve } from 'node:path';
 import { type DuckDBConnection, StatementType } from '@duckdb/node-api';
-import { blockTools } from '../actors/history/blocks/node-tools.ts';
-import { type ListedFile, type ListedShard, listFiles, withSize } from '../actors/history/listed-files.ts';
-import { blockRows, openBlocks } from '../actors/history/parquet/block-views.ts';
-import { openDatabase, pathAsGlob, quoted } from '../actors/history/parquet/database.ts';
-import { exactRows } from '../actors/history/parquet/short-values.ts';
-import type { Disk } from '../actors/stores/disk.ts';
-import { createNodeDisk } from '../actors/stores/node-disk.ts';
-import { describeError, invalidArgument, VedetteError } from '../core/errors.ts';
-import { limits } from '../core/limits.ts';
-import type { Command, Values } from './common/flags.ts';
-import { findBroker, historyDataFlag, NO_FILES, temporaryDirectory } from './common/local-history.ts';
-import { jsonLine, printable, printableLines } from './common/printable.ts';
-import { hint } from './common/process.ts';
-import { SUMMARIES } from './summaries.ts';
+import { blockTools } from '../../actors/storage/history/blocks/node-tools.ts';
+import { type ListedFile, type ListedShard, listFiles, withSize } from '../../actors/storage/history/files/listed-files.ts';
+import { blockRows, openBlocks } from '../../actors/storage/history/parquet/block-views.ts';
+import { openDatabase, pathAsGlob, quoted } from '../../actors/storage/history/parquet/database.ts';
+import { exactRows } from '../../actors/storage/history/parquet/short-values.ts';
+import type { Disk } from '../../actors/base/stores/disk/disk.ts';
+import { createNodeDisk } from '../../actors/base/stores/disk/node-disk.ts';
+import { describeError, invalidArgument, VedetteError } from '../../core/base/errors.ts';
+import { limits } from '../../core/base/limits.ts';
+import type { Command, Values } from '../common/flags.ts';
+import { findBroker, historyDataFlag, NO_FILES, temporaryDirectory } from '../common/local-history.ts';
+import { jsonLine, printable, printableLines } from '../common/print/printable.ts';
+import { hint } from '../common/process/process.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export const sqlCommand: Command = {
   name: 'sql',

@@ -1,12 +1,12 @@
 // The screen of `vedette top --programs` and `--workloads`.
-import type { Json } from '../actors/api/table/json.ts';
-import { workloadName } from '../core/programs/program.ts';
-import { fixed } from '../core/rounding.ts';
-import { countText } from '../core/units.ts';
-import type { Unencoded } from './cluster/ask-cluster.ts';
-import { bar, shorten, valueText } from './common/figures-text.ts';
-import type { Paint } from './common/paint.ts';
-import { printable } from './common/printable.ts';
+import type { Json } from '../../actors/base/api/table/json.ts';
+import { workloadName } from '../../core/data/model/program.ts';
+import { fixed } from '../../core/base/text/rounding.ts';
+import { countText } from '../../core/base/text/units.ts';
+import type { Unencoded } from '../common/ask-cluster.ts';
+import { bar, shorten, valueText } from '../common/print/figures-text.ts';
+import type { Paint } from '../common/print/paint.ts';
+import { printable } from '../common/print/printable.ts';
 
 export type ProgramsAnswer = Unencoded<Json<'Programs'>>;
 

@@ -1,11 +1,11 @@
 // The screen of `vedette top`.
-import { instanceName } from '../core/instances.ts';
-import { countText } from '../core/units.ts';
-import { bar, isShare, shorten, sparkline, valueText } from './common/figures-text.ts';
-import type { Paint } from './common/paint.ts';
-import { printable } from './common/printable.ts';
-import type { Json } from '../actors/api/table/json.ts';
-import type { Unencoded } from './cluster/ask-cluster.ts';
+import { instanceName } from '../../core/base/instances.ts';
+import { countText } from '../../core/base/text/units.ts';
+import { bar, isShare, shorten, sparkline, valueText } from '../common/print/figures-text.ts';
+import type { Paint } from '../common/print/paint.ts';
+import { printable } from '../common/print/printable.ts';
+import type { Json } from '../../actors/base/api/table/json.ts';
+import type { Unencoded } from '../common/ask-cluster.ts';
 
 export type TopAnswer = Unencoded<Json<'TopK'>>;
 

@@ -1,20 +1,20 @@
-import { invalidArgument, VedetteError } from '../core/errors.ts';
-import { DISK_USE, FULLEST_DISK } from '../core/host-figures/fullest-disk.ts';
-import { limits } from '../core/limits.ts';
-import { parseCount } from '../core/units.ts';
-import { type Ask, askCluster, brokersFlag } from './cluster/ask-cluster.ts';
-import { credentialFlags } from './common/connect.ts';
-import type { Command, Values } from './common/flags.ts';
-import { drawInPlace } from './common/in-place.ts';
-import { paintFor, widthOf } from './common/paint.ts';
-import { showWaitsWith } from './common/patience.ts';
-import { jsonLine, printable } from './common/printable.ts';
-import { stopSignal } from './common/process.ts';
-import { type Period, periodOf, sinceFlag, stepFlag, stepOf, untilFlag } from './common/time-range.ts';
-import { functionFlag, isCounter, newestColumns } from './common/default-function.ts';
+import { invalidArgument, VedetteError } from '../../core/base/errors.ts';
+import { DISK_USE, FULLEST_DISK } from '../../core/data/host-figures/fullest-disk.ts';
+import { limits } from '../../core/base/limits.ts';
+import { parseCount } from '../../core/base/text/units.ts';
+import { type Ask, askCluster, brokersFlag } from '../common/ask-cluster.ts';
+import { credentialFlags } from '../common/connect.ts';
+import type { Command, Values } from '../common/flags.ts';
+import { drawInPlace } from '../common/print/in-place.ts';
+import { paintFor, widthOf } from '../common/print/paint.ts';
+import { showWaitsWith } from '../common/patience.ts';
+import { jsonLine, printable } from '../common/print/printable.ts';
+import { stopSignal } from '../common/process/process.ts';
+import { type Period, periodOf, sinceFlag, stepFlag, stepOf, untilFlag } from '../common/time-range.ts';
+import { functionFlag, isCounter, newestColumns } from '../common/default-function.ts';
 import { programLines } from './top-programs.ts';
 import { stableOrder, type TopAnswer, type TopView, type Trend, topLines } from './top-screen.ts';
-import { SUMMARIES } from './summaries.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 const STEP = '15s';
 /** They count only if no host reports a metric of that name. */

@@ -1,19 +1,19 @@
-import type { Json } from '../actors/api/table/json.ts';
-import { invalidArgument } from '../core/errors.ts';
-import { changeSentence, inOrderOfInterest, seriesName } from '../core/explain/sentences.ts';
-import { beforeAndDuring, scoreText } from '../core/explain/shown-values.ts';
-import { type Millis, parseHostName } from '../core/ids.ts';
-import { limits } from '../core/limits.ts';
-import { parseCount } from '../core/units.ts';
-import { askCluster, brokersFlag } from './cluster/ask-cluster.ts';
-import { credentialFlags } from './common/connect.ts';
-import { shorten, sparkline } from './common/figures-text.ts';
-import type { Command, Values } from './common/flags.ts';
-import { type Paint, paintFor, widthOf } from './common/paint.ts';
-import { jsonLine, printable } from './common/printable.ts';
-import { type Period, periodOf, sinceFlag, untilFlag } from './common/time-range.ts';
-import { withNearestHost } from './common/nearest-host.ts';
-import { SUMMARIES } from './summaries.ts';
+import type { Json } from '../../actors/base/api/table/json.ts';
+import { invalidArgument } from '../../core/base/errors.ts';
+import { changeSentence, inOrderOfInterest, seriesName } from '../../core/features/explain/sentences.ts';
+import { beforeAndDuring, scoreText } from '../../core/features/explain/shown-values.ts';
+import { type Millis, parseHostName } from '../../core/base/ids.ts';
+import { limits } from '../../core/base/limits.ts';
+import { parseCount } from '../../core/base/text/units.ts';
+import { askCluster, brokersFlag } from '../common/ask-cluster.ts';
+import { credentialFlags } from '../common/connect.ts';
+import { shorten, sparkline } from '../common/print/figures-text.ts';
+import type { Command, Values } from '../common/flags.ts';
+import { type Paint, paintFor, widthOf } from '../common/print/paint.ts';
+import { jsonLine, printable } from '../common/print/printable.ts';
+import { type Period, periodOf, sinceFlag, untilFlag } from '../common/time-range.ts';
+import { withNearestHost } from '../common/nearest-host.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export const whyCommand: Command = {
   name: 'why',

@@ -1,6 +1,6 @@
 // Commands whose first word is an action, such as `vedette checks apply`.
-import { didYouMean } from '../../core/did-you-mean.ts';
-import { invalidArgument } from '../../core/errors.ts';
+import { didYouMean } from '../../core/base/text/did-you-mean.ts';
+import { invalidArgument } from '../../core/base/errors.ts';
 import type { Values } from './flags.ts';
 
 /** Gets the words after its name, and returns the exit code. */

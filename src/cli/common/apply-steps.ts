@@ -1,16 +1,16 @@
 // Runs the changes of an `apply`, one document at a time, and says where it has stopped.
 //
 // Invariant: after an error, the output names each document: as done, not stored, unknown or not tried. No request is still on its way.
-import type { Done, Step } from '../../actors/provisioning/plan-changes.ts';
-import { leavesOutcomeOpen } from '../../actors/provisioning/stored-documents.ts';
-import { describeError, VedetteError } from '../../core/errors.ts';
-import { hideSecrets } from '../../core/secrets.ts';
-import { countText } from '../../core/units.ts';
+import type { Done, Step } from '../../actors/features/provisioning/plan-changes.ts';
+import { leavesOutcomeOpen } from '../../actors/features/provisioning/stored-documents.ts';
+import { describeError, VedetteError } from '../../core/base/errors.ts';
+import { hideSecrets } from '../../core/base/net/secrets.ts';
+import { countText } from '../../core/base/text/units.ts';
 import { forEachConcurrently } from '../../streams/concurrency.ts';
-import { print } from '../alerts/output.ts';
+import { print } from './print/output.ts';
 import type { Values } from './flags.ts';
-import { jsonLine, printable } from './printable.ts';
-import { hint } from './process.ts';
+import { jsonLine, printable } from './print/printable.ts';
+import { hint } from './process/process.ts';
 
 export interface Plan {
   readonly sections: readonly string[];

@@ -1,18 +1,18 @@
 // Sends requests to the HTTP address of any broker that answers and accepts them.
 //
 // Invariant: a change that may have reached a broker is never sent again. A broker that stands still makes it when it goes on.
-import { fillPath } from '../../actors/api/http-path.ts';
-import type { Answer, AskBrokers, CallArguments, Json, RouteAt } from '../../actors/api/table/json.ts';
-import { entryOf, splitKey } from '../../actors/api/table/routes.ts';
+import { fillPath } from '../../actors/base/api/http-path.ts';
+import type { Answer, AskBrokers, CallArguments, Json, RouteAt } from '../../actors/base/api/table/json.ts';
+import { entryOf, splitKey } from '../../actors/base/api/table/routes.ts';
 import { type ChangeRequest, type FetchJson, isRefusal } from '../../actors/dashboard/cluster-routes.ts';
-import { firstAnswer, type FirstAnswerOptions, isTimeout } from '../../actors/dashboard/first-answer.ts';
+import { firstAnswer, type FirstAnswerOptions, isTimeout } from '../../actors/dashboard/brokers/first-answer.ts';
 import type { Credentials } from '../../actors/transports/credentials.ts';
-import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { parseAddresses } from '../../core/units.ts';
-import { createRealClock } from '../../streams/real-clock.ts';
+import { describeError, unavailable, VedetteError } from '../../core/base/errors.ts';
+import { limits } from '../../core/base/limits.ts';
+import { parseAddresses } from '../../core/base/text/units.ts';
+import { createRealClock } from '../../streams/time/real-clock.ts';
 import { adminCredentialsOf } from './connect.ts';
-import type { vedette } from '../../core/proto.ts';
+import type { vedette } from '../../core/data/proto/proto.ts';
 import { createFetchJson } from './fetch-json.ts';
 import type { Values } from './flags.ts';
 import { patientClients, patiently } from './patience.ts';

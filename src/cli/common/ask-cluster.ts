@@ -1,14 +1,14 @@
 // Runs the routes of the HTTP API in this process, for commands that print their results. The data comes from the brokers over gRPC.
-import { isReply, type Route } from '../../actors/api/http-route.ts';
-import { hostRoutes } from '../../actors/queries/host-routes.ts';
-import { assert } from '../../core/assert.ts';
-import { invalidArgument, unavailable } from '../../core/errors.ts';
-import { parseAddresses } from '../../core/units.ts';
-import { createRealClock } from '../../streams/real-clock.ts';
-import { adminCredentialsOf } from '../common/connect.ts';
-import type { Flag, Values } from '../common/flags.ts';
-import { patientPool } from '../common/patience.ts';
-import type { Answer, CallArguments, Json } from '../../actors/api/table/json.ts';
+import { isReply, type Route } from '../../actors/base/api/http-route.ts';
+import { hostRoutes } from '../../actors/query/queries/host-routes.ts';
+import { assert } from '../../core/base/assert.ts';
+import { invalidArgument, unavailable } from '../../core/base/errors.ts';
+import { parseAddresses } from '../../core/base/text/units.ts';
+import { createRealClock } from '../../streams/time/real-clock.ts';
+import { adminCredentialsOf } from './connect.ts';
+import type { Flag, Values } from './flags.ts';
+import { patientPool } from './patience.ts';
+import type { Answer, CallArguments, Json } from '../../actors/base/api/table/json.ts';
 
 export const brokersFlag: Flag = {
   value: 'ADDR,…',
@@ -48,7 +48,7 @@ export async function askCluster<T>(values: Values, use: (ask: Ask) => Promise<T
     const matches = ({ method, path }: Route) => `${method} ${path}` === key;
     if (ofHosts.some(matches)) return ofHosts.find(matches);
     // Loaded on demand, because `vedette hosts` would spend a sixth of its time on loading PromQL.
-    const { queryRoutes } = await import('../../actors/promql/query-routes.ts');
+    const { queryRoutes } = await import('../../actors/query/promql/query-routes.ts');
     return (ofQueries ??= queryRoutes(pool, clock)).find(matches);
   }
   try {

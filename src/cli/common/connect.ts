@@ -1,19 +1,19 @@
 // Connects commands to brokers, with the right certificates and token.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { CertificateRole } from '../../actors/api/caller.ts';
+import type { CertificateRole } from '../../actors/base/api/caller.ts';
 import { type AdminClient, createAdminClient } from '../../actors/transports/grpc/admin-client.ts';
 import { openCertificates } from '../../actors/transports/certificates.ts';
 import type { Credentials } from '../../actors/transports/credentials.ts';
-import { invalidArgument } from '../../core/errors.ts';
-import { parseAddresses } from '../../core/units.ts';
+import { invalidArgument } from '../../core/base/errors.ts';
+import { parseAddresses } from '../../core/base/text/units.ts';
 import { createRandom } from '../../streams/random.ts';
-import { createRealClock } from '../../streams/real-clock.ts';
+import { createRealClock } from '../../streams/time/real-clock.ts';
 import type { Flag, Flags, Values } from './flags.ts';
-import { say, warn } from './log.ts';
+import { say, warn } from './process/log.ts';
 import { patiently } from './patience.ts';
-import { randomName } from './process.ts';
-import { readTextFile } from './read-file.ts';
+import { randomName } from './process/process.ts';
+import { readTextFile } from './files/read-file.ts';
 
 export const certsFlag: Flag = {
   value: 'DIR',

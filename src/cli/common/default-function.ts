@@ -1,8 +1,8 @@
 // The default function of `vedette top` and `vedette query`: the rate of counters, and the average of everything else.
-import type { Ask } from '../cluster/ask-cluster.ts';
+import type { Ask } from './ask-cluster.ts';
 import type { Flag } from './flags.ts';
 import type { Period } from './time-range.ts';
-import type { Json } from '../../actors/api/table/json.ts';
+import type { Json } from '../../actors/base/api/table/json.ts';
 
 export const functionFlag: Flag = {
   value: 'FUNCTION',

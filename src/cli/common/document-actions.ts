@@ -1,21 +1,21 @@
 // The actions `list`, `export`, `check`, `apply` and `delete` of a command, for any kind of document.
-import { contentOf, type Fields, type ServedKind } from '../../core/control/document-kind.ts';
-import { invalidArgument } from '../../core/errors.ts';
-import { print } from '../alerts/output.ts';
+import { contentOf, type Fields, type ServedKind } from '../../core/features/control/document-kind.ts';
+import { invalidArgument } from '../../core/base/errors.ts';
+import { print } from './print/output.ts';
 import { runSteps } from './apply-steps.ts';
 import { type AskBrokers, findBrokers } from './ask-brokers.ts';
 import type { Values } from './flags.ts';
-import { type EntryFormat, validEntries } from './named-entries.ts';
-import { jsonLine, printable } from './printable.ts';
-import { hint } from './process.ts';
+import { type EntryFormat, validEntries } from './files/named-entries.ts';
+import { jsonLine, printable } from './print/printable.ts';
+import { hint } from './process/process.ts';
 import {
   askAbout,
   checkCurrent,
   readList,
   storeDocument,
   warningsAbout,
-} from '../../actors/provisioning/stored-documents.ts';
-import { NOT_EXPORTED, printExport } from './print-documents.ts';
+} from '../../actors/features/provisioning/stored-documents.ts';
+import { NOT_EXPORTED, printExport } from './print/print-documents.ts';
 
 type Words = readonly string[];
 

@@ -4,10 +4,10 @@ import { text } from 'node:stream/consumers';
 import type { FetchJson } from '../../actors/dashboard/cluster-routes.ts';
 import { checkBrokerIdentity, type Credentials } from '../../actors/transports/credentials.ts';
 import { connectionProblem } from '../../actors/transports/connection-problem.ts';
-import { http, POOL } from '../../actors/transports/node-http.ts';
-import { unavailable, VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
+import { http, POOL } from '../../actors/transports/http/node-http.ts';
+import { unavailable, VedetteError } from '../../core/base/errors.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import { limits } from '../../core/base/limits.ts';
 import { whenAborted } from '../../streams/run-work.ts';
 
 const TIMEOUT_MS = 2_000;

@@ -1,13 +1,13 @@
 // Command-line flags. Each can also be set by an environment variable or in the configuration file. The order of precedence is: flag,
 // variable, file, default.
 import { parseArgs } from 'node:util';
-import { didYouMean, nearest } from '../../core/did-you-mean.ts';
-import { WRONG_BYTE } from '../../core/decode-text.ts';
-import { describeError, invalidArgument, VedetteError } from '../../core/errors.ts';
-import { isObject } from '../../core/is-object.ts';
-import { parseCount } from '../../core/units.ts';
-import { readTextFile } from './read-file.ts';
-import { readYaml } from './yaml.ts';
+import { didYouMean, nearest } from '../../core/base/text/did-you-mean.ts';
+import { WRONG_BYTE } from '../../core/base/text/decode-text.ts';
+import { describeError, invalidArgument, VedetteError } from '../../core/base/errors.ts';
+import { isObject } from '../../core/base/is-object.ts';
+import { parseCount } from '../../core/base/text/units.ts';
+import { readTextFile } from './files/read-file.ts';
+import { readYaml } from './files/yaml.ts';
 
 export interface Flag {
   readonly help: string;

@@ -1,11 +1,11 @@
 // The flags that say how to reach the servers of --scrape, --remote-write and `vedette prometheus`.
 import { createSecureContext } from 'node:tls';
 import type { HttpOptions } from '../../actors/transports/outgoing/http-client.ts';
-import { isProxyUrl } from '../../core/http-url.ts';
-import { describeError, invalidArgument } from '../../core/errors.ts';
-import { ESCAPE_LOGIN, hasUnescapedLogin } from '../../core/url-login.ts';
+import { isProxyUrl } from '../../core/base/net/http-url.ts';
+import { describeError, invalidArgument } from '../../core/base/errors.ts';
+import { ESCAPE_LOGIN, hasUnescapedLogin } from '../../core/base/net/url-login.ts';
 import type { Flags, Values } from './flags.ts';
-import { readTextFile } from './read-file.ts';
+import { readTextFile } from './files/read-file.ts';
 
 type Purpose = 'scrape' | 'remote-write' | 'prometheus';
 

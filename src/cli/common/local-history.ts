@@ -1,13 +1,13 @@
 // For the commands that read the history files of a broker on this host.
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Disk } from '../../actors/stores/disk.ts';
-import { removeBusyDirectory } from '../../actors/stores/remove-busy-directory.ts';
-import { invalidArgument } from '../../core/errors.ts';
+import type { Disk } from '../../actors/base/stores/disk/disk.ts';
+import { removeBusyDirectory } from '../../actors/base/stores/disk/remove-busy-directory.ts';
+import { invalidArgument } from '../../core/base/errors.ts';
 import { installedBroker } from '../install/installed.ts';
 import type { Flag } from './flags.ts';
-import { hint } from './process.ts';
-import { STOP_SIGNALS } from './programs.ts';
+import { hint } from './process/process.ts';
+import { STOP_SIGNALS } from './process/programs.ts';
 
 const UP_DATA = './.vedette';
 

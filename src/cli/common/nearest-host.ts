@@ -1,8 +1,8 @@
-import { didYouMean } from '../../core/did-you-mean.ts';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { instanceName } from '../../core/instances.ts';
-import type { Ask } from '../cluster/ask-cluster.ts';
-import { printable } from './printable.ts';
+import { didYouMean } from '../../core/base/text/did-you-mean.ts';
+import { invalidArgument, VedetteError } from '../../core/base/errors.ts';
+import { instanceName } from '../../core/base/instances.ts';
+import type { Ask } from './ask-cluster.ts';
+import { printable } from './print/printable.ts';
 
 async function hostNames(ask: Ask): Promise<string[]> {
   const { hosts } = await ask('GET /api/v1/hosts');

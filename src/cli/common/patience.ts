@@ -1,13 +1,13 @@
 // How commands wait. Slow is not broken: a command gives brokers `limits.commands.answerMs`, and says that it waits.
-import { type BrokerPool, createBrokerPool } from '../../actors/dashboard/broker-pool.ts';
+import { type BrokerPool, createBrokerPool } from '../../actors/dashboard/brokers/broker-pool.ts';
 import type { Credentials } from '../../actors/transports/credentials.ts';
 import { channelOptions, createMonitorClients } from '../../actors/transports/grpc/grpc-client.ts';
-import { limits } from '../../core/limits.ts';
-import { ageText } from '../../core/units.ts';
+import { limits } from '../../core/base/limits.ts';
+import { ageText } from '../../core/base/text/units.ts';
 import { createRandom } from '../../streams/random.ts';
-import { createRealClock } from '../../streams/real-clock.ts';
-import { isLogging, say } from './log.ts';
-import { hint, randomName } from './process.ts';
+import { createRealClock } from '../../streams/time/real-clock.ts';
+import { isLogging, say } from './process/log.ts';
+import { hint, randomName } from './process/process.ts';
 
 const { answerMs, sayAfterMs, sayAgainMs } = limits.commands;
 

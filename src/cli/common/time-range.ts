@@ -1,8 +1,8 @@
 // Times in flags: `--since`, `--until` and `--step` of commands that show metrics over time, and any other flag that takes a time.
-import { invalidArgument } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { promqlDuration } from '../../core/promql/literals.ts';
-import { durationOf, durationText, parseDate, parseDuration } from '../../core/units.ts';
+import { invalidArgument } from '../../core/base/errors.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import { promqlDuration } from '../../core/data/promql/literals.ts';
+import { durationOf, durationText, parseDate, parseDuration } from '../../core/base/text/units.ts';
 import type { Flag, Values } from './flags.ts';
 
 export const SINCE_HELP = 'length of the time range, such as 2h; or its start, such as -2h or 2026-01-31T12:00Z';

@@ -1,6 +1,6 @@
 // `vedette completion`: prints the script with which a shell completes commands and flags.
-import { didYouMean } from '../../core/did-you-mean.ts';
-import { invalidArgument } from '../../core/errors.ts';
+import { didYouMean } from '../../core/base/text/did-you-mean.ts';
+import { invalidArgument } from '../../core/base/errors.ts';
 import type { Command } from '../common/flags.ts';
 import { allPlaces } from './places.ts';
 import { SCRIPTS } from './scripts.ts';

@@ -1,10 +1,10 @@
 // Finds the services of a stack that use Prometheus's port. They have no token, so the port is opened for them, and only if there are any.
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { listOf, objectOf, textOf } from '../../core/loose-json.ts';
-import { parseUrl } from '../../core/url.ts';
+import { listOf, objectOf, textOf } from '../../core/base/text/loose-json.ts';
+import { parseUrl } from '../../core/base/net/url.ts';
 import { environmentName } from '../common/flags.ts';
-import { isWithin, type Mount, mountedNames } from '../common/mounts.ts';
+import { isWithin, type Mount, mountedNames } from '../common/files/mounts.ts';
 import { provisioned, provisioningOf } from './grafana-files.ts';
 import { addressesOf } from './override.ts';
 import { flagOf, isOff, networksOf, type Project, type Service, servicesOf, variableOf } from './project.ts';

@@ -1,6 +1,6 @@
 // Finds the services that need more than vedette gives in the place of Prometheus: its pages, its files, or an Alertmanager.
-import { objectOf, objectsOf, textOf } from '../../core/loose-json.ts';
-import { mountAt } from '../common/mounts.ts';
+import { objectOf, objectsOf, textOf } from '../../core/base/text/loose-json.ts';
+import { mountAt } from '../common/files/mounts.ts';
 import { dataSourcesOf, hostsFor, pathsNamedBy, type Stack } from './clients.ts';
 import { storageOf } from './override.ts';
 import { DASHBOARD_PORT, DATA } from './places.ts';

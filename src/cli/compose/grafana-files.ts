@@ -1,11 +1,11 @@
 // Finds what a provisioning folder of Grafana names. All paths are those of Grafana's container.
 import { lstatSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { readDocuments } from '../../actors/stores/yaml-documents.ts';
-import { invalidArgument } from '../../core/errors.ts';
-import { type Json, objectOf, objectsOf, textOf } from '../../core/loose-json.ts';
-import { type Mount, mountedNames, realPath } from '../common/mounts.ts';
-import { readTextFile } from '../common/read-file.ts';
+import { readDocuments } from '../../actors/base/stores/yaml-documents.ts';
+import { invalidArgument } from '../../core/base/errors.ts';
+import { type Json, objectOf, objectsOf, textOf } from '../../core/base/text/loose-json.ts';
+import { type Mount, mountedNames, realPath } from '../common/files/mounts.ts';
+import { readTextFile } from '../common/files/read-file.ts';
 import { type Service, variableOf } from './project.ts';
 
 /** Grafana's working directory. */

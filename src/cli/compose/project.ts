@@ -2,11 +2,11 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { invalidArgument } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { type Json, listOf, objectOf, objectsOf, textOf } from '../../core/loose-json.ts';
-import { wildcardPattern } from '../../core/scrape-targets/wildcards.ts';
-import { isWithin, type Mount, mountedNames } from '../common/mounts.ts';
+import { invalidArgument } from '../../core/base/errors.ts';
+import { limits } from '../../core/base/limits.ts';
+import { type Json, listOf, objectOf, objectsOf, textOf } from '../../core/base/text/loose-json.ts';
+import { wildcardPattern } from '../../core/host/scrape-targets/wildcards.ts';
+import { isWithin, type Mount, mountedNames } from '../common/files/mounts.ts';
 
 /** The source is a path on this host for `bind` and for `copy`, which is from a Dockerfile. Otherwise it is a name in the project. */
 export interface ServiceMount extends Mount {

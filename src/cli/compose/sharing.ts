@@ -4,8 +4,8 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, dirname, join, relative } from 'node:path';
-import { shortList } from '../../core/units.ts';
-import { isWithin, type Mount, mountAt } from '../common/mounts.ts';
+import { shortList } from '../../core/base/text/units.ts';
+import { isWithin, type Mount, mountAt } from '../common/files/mounts.ts';
 import type { ServiceMount } from './project.ts';
 
 /** The folder of a key or a socket has more than vedette should see. */

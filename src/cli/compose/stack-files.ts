@@ -1,14 +1,14 @@
 // Reads the files of a stack for the server that follows them. Their paths are those of the other services' containers.
 import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
-import { emptyRuleFile, type RuleFile } from '../../actors/provisioning/rule-file.ts';
-import type { StackFiles } from '../../actors/provisioning/stack/follow.ts';
-import { checkZone } from '../../core/alerts/weekly.ts';
-import { describeError } from '../../core/errors.ts';
-import { parseRuleFile } from '../alerts/rule-file.ts';
+import { emptyRuleFile, type RuleFile } from '../../actors/features/provisioning/rule-file.ts';
+import type { StackFiles } from '../../actors/features/provisioning/stack/follow.ts';
+import { checkZone } from '../../core/alerts/send/weekly.ts';
+import { describeError } from '../../core/base/errors.ts';
+import { parseRuleFile } from '../manage/alerts/rule-file.ts';
 import type { Values } from '../common/flags.ts';
-import { type Mount, realPath, mountsOf } from '../common/mounts.ts';
-import { readTextFile } from '../common/read-file.ts';
-import { readDashboards } from '../dashboards/dashboard-files.ts';
+import { type Mount, realPath, mountsOf } from '../common/files/mounts.ts';
+import { readTextFile } from '../common/files/read-file.ts';
+import { readDashboards } from '../manage/dashboards/dashboard-files.ts';
 import { dashboardFolders, dashboardsBelow } from './grafana-files.ts';
 
 const MOUNTS = '/proc/self/mountinfo';

@@ -1,13 +1,13 @@
 // The part of `vedette doctor` that checks the brokers: they must be reachable and ready, and their clocks and versions must match this host's.
 import type { Health } from '../../actors/broker/broker-health.ts';
 import type { Credentials } from '../../actors/transports/credentials.ts';
-import { describeError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
+import { describeError } from '../../core/base/errors.ts';
+import { limits } from '../../core/base/limits.ts';
 import { createFetchJson } from '../common/fetch-json.ts';
 import { patientClients, patiently } from '../common/patience.ts';
-import { programVersion } from '../common/process.ts';
+import { programVersion } from '../common/process/process.ts';
 import type { Finding } from './doctor.ts';
-import type { Json } from '../../actors/api/table/json.ts';
+import type { Json } from '../../actors/base/api/table/json.ts';
 
 const { answerMs, eachMs } = limits.commands;
 const CLOCK_OFF_MS = 1_000;

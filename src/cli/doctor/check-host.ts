@@ -12,13 +12,13 @@ import {
   writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { readPemFile } from '../../actors/stores/user-file.ts';
+import { readPemFile } from '../../actors/base/stores/user-file.ts';
 import { expiryText, parseCertificate, renewalAdvice } from '../../actors/transports/certificates.ts';
-import { isSystemdRunning } from '../../actors/transports/systemd.ts';
-import { describeError, describeFileError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { fixed } from '../../core/rounding.ts';
-import { sizeText } from '../../core/units.ts';
+import { isSystemdRunning } from '../../actors/transports/host/systemd.ts';
+import { describeError, describeFileError } from '../../core/base/errors.ts';
+import { limits } from '../../core/base/limits.ts';
+import { fixed } from '../../core/base/text/rounding.ts';
+import { sizeText } from '../../core/base/text/units.ts';
 import { unitName } from '../install/paths.ts';
 import type { Role } from '../install/roles.ts';
 import { isActive } from '../install/systemd.ts';

@@ -1,12 +1,12 @@
 // The findings about services that agents have found.
-import { readText } from '../../actors/agent/host/files.ts';
-import { parseReport, sampledText } from '../../actors/agent/log-counts/watch-counts.ts';
-import { coverageOf, gapsOf, namesOfServices } from '../../core/services/coverage.ts';
-import { readOwnList, withShortStep } from '../common/own-list.ts';
+import { readText } from '../../actors/agent/watch/host/files.ts';
+import { parseReport, sampledText } from '../../actors/agent/watch/log-counts/watch-counts.ts';
+import { coverageOf, gapsOf, namesOfServices } from '../../core/host/services/coverage.ts';
+import { readOwnList, withShortStep } from '../run/agent/own-list.ts';
 import type { Settings } from '../install/installed.ts';
 import { LOG_COUNTS_FILE } from '../install/paths.ts';
-import { gapTitle, stepLines } from '../services/coverage-text.ts';
-import type { Coverage } from '../services/fetch-coverage.ts';
+import { gapTitle, stepLines } from '../manage/services/coverage-text.ts';
+import type { Coverage } from '../manage/services/fetch-coverage.ts';
 import type { Finding } from './doctor.ts';
 
 const about = 'watching';

@@ -1,7 +1,7 @@
 // The part of `vedette doctor` that asks the cluster how it is watched and kept.
 import { kindOf } from '../../core/alerts/receivers/all.ts';
 import { expiryText } from '../../actors/transports/certificates.ts';
-import { ageText } from '../../core/units.ts';
+import { ageText } from '../../core/base/text/units.ts';
 import type { AskBrokers } from '../common/ask-brokers.ts';
 import type { Finding } from './doctor.ts';
 

@@ -1,13 +1,13 @@
 // `vedette doctor`: looks for common problems on this host, and says how to solve them.
-import { describeError } from '../../core/errors.ts';
-import { localAddress, parseAddresses } from '../../core/units.ts';
+import { describeError } from '../../core/base/errors.ts';
+import { localAddress, parseAddresses } from '../../core/base/text/units.ts';
 import { findBrokers } from '../common/ask-brokers.ts';
 import { adminCredentialsOf, credentialFlags } from '../common/connect.ts';
 import type { Command, Values } from '../common/flags.ts';
-import { paintFor } from '../common/paint.ts';
-import { jsonLine, printableLines } from '../common/printable.ts';
+import { paintFor } from '../common/print/paint.ts';
+import { jsonLine, printableLines } from '../common/print/printable.ts';
 import { installedRoles, installedSettings, type Settings } from '../install/installed.ts';
-import { fetchCoverage } from '../services/fetch-coverage.ts';
+import { fetchCoverage } from '../manage/services/fetch-coverage.ts';
 import { checkBrokers } from './check-brokers.ts';
 import { checkCertificates, checkDisk, checkFileLimit, checkService, checkTimeSync } from './check-host.ts';
 import { checkCoverage, checkLogCounts, checkOwnServices } from './check-services.ts';

@@ -1,14 +1,14 @@
 // `vedette install backup`: a timer of systemd that backs up the installed broker every night (backup/nightly.ts).
 import { accessSync, chmodSync, constants, existsSync, mkdirSync, writeFileSync } from 'node:fs';
-import { readIdentity } from '../../actors/stores/identity.ts';
-import { createNodeDisk } from '../../actors/stores/node-disk.ts';
-import { isSystemdRunning } from '../../actors/transports/systemd.ts';
-import { describeFileError, invalidArgument, VedetteError } from '../../core/errors.ts';
-import { hideSecrets } from '../../core/secrets.ts';
-import { bucketAt, isBucket, KEEP_PASSPHRASE, secretsOf } from '../backup/bucket/access.ts';
-import { archiveOf, claim } from '../backup/bucket/archive.ts';
-import { type Nightly, nightlyFlags, nightlyOf, REPORTED_FAILURE } from '../backup/nightly.ts';
-import { checkOutside } from '../backup/target.ts';
+import { readIdentity } from '../../actors/base/stores/identity.ts';
+import { createNodeDisk } from '../../actors/base/stores/disk/node-disk.ts';
+import { isSystemdRunning } from '../../actors/transports/host/systemd.ts';
+import { describeFileError, invalidArgument, VedetteError } from '../../core/base/errors.ts';
+import { hideSecrets } from '../../core/base/net/secrets.ts';
+import { bucketAt, isBucket, KEEP_PASSPHRASE, secretsOf } from '../manage/backup/bucket/access.ts';
+import { archiveOf, claim } from '../manage/backup/bucket/archive.ts';
+import { type Nightly, nightlyFlags, nightlyOf, REPORTED_FAILURE } from '../manage/backup/nightly.ts';
+import { checkOutside } from '../manage/backup/target.ts';
 import type { Command, Values } from '../common/flags.ts';
 import { report } from './carry-out.ts';
 import { installedBroker, readSettings } from './installed.ts';

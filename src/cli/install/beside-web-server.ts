@@ -1,6 +1,6 @@
 // The authority of --domain asks only at port 80. So if a web server has that port, it must pass the requests on.
-import { describeError, VedetteError } from '../../core/errors.ts';
-import { checkFree } from '../common/check-free.ts';
+import { describeError, VedetteError } from '../../core/base/errors.ts';
+import { checkFree } from '../common/process/check-free.ts';
 
 /** Returns the first of these that is free, or else the last. */
 async function firstFree(addresses: readonly string[]): Promise<string | undefined> {

@@ -12,12 +12,12 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
-import { holdsIdentity } from '../../actors/stores/identity.ts';
-import { createNodeDisk } from '../../actors/stores/node-disk.ts';
-import { isSystemdRunning } from '../../actors/transports/systemd.ts';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { namesIn } from '../common/names-in.ts';
-import { programVersion } from '../common/process.ts';
+import { holdsIdentity } from '../../actors/base/stores/identity.ts';
+import { createNodeDisk } from '../../actors/base/stores/disk/node-disk.ts';
+import { isSystemdRunning } from '../../actors/transports/host/systemd.ts';
+import { invalidArgument, VedetteError } from '../../core/base/errors.ts';
+import { namesIn } from '../common/files/names-in.ts';
+import { programVersion } from '../common/process/process.ts';
 import { enableDisksTimer, removeDisksTimer } from './disks-timer.ts';
 import { isArchiveInstalled } from './installed.ts';
 import { dropKeptFlags, hasKeptFlags, keptFile } from './kept.ts';

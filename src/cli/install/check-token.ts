@@ -1,9 +1,9 @@
 // Asks the brokers whether they accept the token of an agent, so that a wrong token does not replace one that works.
 import { firstValueFrom, timeout } from 'rxjs';
-import type { MonitorClient } from '../../actors/api/monitor-client.ts';
-import { unavailable, VedetteError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { parseAddresses } from '../../core/units.ts';
+import type { MonitorClient } from '../../actors/base/api/monitor-client.ts';
+import { unavailable, VedetteError } from '../../core/base/errors.ts';
+import { limits } from '../../core/base/limits.ts';
+import { parseAddresses } from '../../core/base/text/units.ts';
 import { askInTurn } from '../common/ask-brokers.ts';
 import { credentialsOf } from '../common/connect.ts';
 import type { Values } from '../common/flags.ts';

@@ -2,12 +2,12 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { readPemFile } from '../../actors/stores/user-file.ts';
-import { parseBasePath } from '../../actors/transports/base-path.ts';
+import { readPemFile } from '../../actors/base/stores/user-file.ts';
+import { parseBasePath } from '../../actors/transports/http/base-path.ts';
 import { isOwnCertificate } from '../../actors/transports/certificates.ts';
 import { isLoopback } from '../../actors/transports/loopback.ts';
-import { localAddress, splitAddress } from '../../core/units.ts';
-import { toUrl } from '../../core/url.ts';
+import { localAddress, splitAddress } from '../../core/base/text/units.ts';
+import { toUrl } from '../../core/base/net/url.ts';
 import { installedSettings } from './installed.ts';
 
 /** The first name in a certificate that the user has brought; '' if it has none, or only wildcards. Null for one of the cluster's authority. */

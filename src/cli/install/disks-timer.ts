@@ -1,7 +1,7 @@
-// The timer that reads the disks for an installed agent (../read-disks.ts). A host without smartctl and LVM runs nothing.
+// The timer that reads the disks for an installed agent (../run/agent/read-disks.ts). A host without smartctl and LVM runs nothing.
 import { existsSync, rmSync } from 'node:fs';
-import { isSystemdRunning } from '../../actors/transports/systemd.ts';
-import { limits } from '../../core/limits.ts';
+import { isSystemdRunning } from '../../actors/transports/host/systemd.ts';
+import { limits } from '../../core/base/limits.ts';
 import { CONFIG_DIRECTORY, DISKS_DIRECTORY, DISKS_FILE, STATE_DIRECTORY } from './paths.ts';
 import { run } from './system.ts';
 import { commandLine, ISOLATION, SANDBOX } from './unit.ts';

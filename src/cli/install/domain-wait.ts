@@ -1,7 +1,7 @@
 // Waits until a dashboard with --domain has its first certificate, or has said why not.
 import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isSystemdRunning } from '../../actors/transports/systemd.ts';
+import { isSystemdRunning } from '../../actors/transports/host/systemd.ts';
 import type { Values } from '../common/flags.ts';
 import { report } from './carry-out.ts';
 import { unitName } from './paths.ts';

@@ -1,10 +1,10 @@
 // The flags and the services of the agent that is installed on this host.
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Millis } from '../../core/ids.ts';
-import type { HostService } from '../../core/services/host-service.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import type { HostService } from '../../core/data/model/host-service.ts';
 import { parseFlags, type Values } from '../common/flags.ts';
-import { readOwnList } from '../common/own-list.ts';
-import { withWatched } from '../common/watch.ts';
+import { readOwnList } from '../run/agent/own-list.ts';
+import { withWatched } from '../run/agent/watch.ts';
 import { openService } from './service.ts';
 
 const POLL_MS = 250;

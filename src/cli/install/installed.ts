@@ -1,10 +1,10 @@
 // The services that `vedette install` has created on this host.
 import { existsSync } from 'node:fs';
-import { describeError, invalidArgument, VedetteError } from '../../core/errors.ts';
-import { localAddress } from '../../core/units.ts';
+import { describeError, invalidArgument, VedetteError } from '../../core/base/errors.ts';
+import { localAddress } from '../../core/base/text/units.ts';
 import type { Command, Values } from '../common/flags.ts';
-import { readTextFile } from '../common/read-file.ts';
-import { readYaml } from '../common/yaml.ts';
+import { readTextFile } from '../common/files/read-file.ts';
+import { readYaml } from '../common/files/yaml.ts';
 import { configFile, PROGRAM_DIRECTORY, unitFile } from './paths.ts';
 import { type Part, type Role, ROLES } from './roles.ts';
 import { dataDirectoryOf } from './unit.ts';

@@ -1,9 +1,9 @@
 // The plan of `vedette install`: the files to write and the command to run. With --print, it is only printed.
-import { invalidArgument } from '../../core/errors.ts';
-import { parseNames } from '../../core/log-search/scope.ts';
-import { challengeAddress } from '../access/domain.ts';
-import { disksFileOf } from '../common/own-pages.ts';
-import { isPlainWord } from '../common/yaml.ts';
+import { invalidArgument } from '../../core/base/errors.ts';
+import { parseNames } from '../../core/host/log-search/scope.ts';
+import { challengeAddress } from '../manage/access/domain.ts';
+import { disksFileOf } from '../run/agent/own-pages.ts';
+import { isPlainWord } from '../common/files/yaml.ts';
 import { disksTimerFiles } from './disks-timer.ts';
 import { logsRelayFile, relayFiles } from './relays.ts';
 import { type Role, ROLES } from './roles.ts';

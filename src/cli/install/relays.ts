@@ -2,8 +2,8 @@
 // it when the engine's socket appears. So a host without that engine runs nothing. The service that counts log lines is a relay, too.
 import { existsSync, rmSync, statSync } from 'node:fs';
 import { ENGINE_SOCKETS } from '../../actors/transports/containers/find-engine.ts';
-import { isSystemdRunning } from '../../actors/transports/systemd.ts';
-import { type Runtime, RUNTIMES } from '../../core/containers/container.ts';
+import { isSystemdRunning } from '../../actors/transports/host/systemd.ts';
+import { type Runtime, RUNTIMES } from '../../core/host/containers/container.ts';
 import { run } from './system.ts';
 import { CONFIG_DIRECTORY, LOG_COUNTS_FILE, LOGS_UNIT, STATE_DIRECTORY } from './paths.ts';
 import { commandLine, ISOLATION, JOURNAL_GROUP, SANDBOX, serviceUser } from './unit.ts';

@@ -2,14 +2,14 @@
 import { existsSync, lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { historyDirectories } from '../../actors/history/shard-files.ts';
-import { holdsIdentity } from '../../actors/stores/identity.ts';
-import { createNodeDisk } from '../../actors/stores/node-disk.ts';
-import { sizeText } from '../../core/units.ts';
+import { historyDirectories } from '../../actors/storage/history/files/shard-files.ts';
+import { holdsIdentity } from '../../actors/base/stores/identity.ts';
+import { createNodeDisk } from '../../actors/base/stores/disk/node-disk.ts';
+import { sizeText } from '../../core/base/text/units.ts';
 import type { Values } from '../common/flags.ts';
-import { lastRetention, shortenings } from '../common/last-retention.ts';
-import { hint } from '../common/process.ts';
-import { retentionOf } from '../common/retention.ts';
+import { lastRetention, shortenings } from '../run/broker/last-retention.ts';
+import { hint } from '../common/process/process.ts';
+import { retentionOf } from '../run/broker/retention.ts';
 import { installedSettings } from './installed.ts';
 import { hasKeptFlags } from './kept.ts';
 

@@ -1,6 +1,6 @@
 // The programs that can be installed as a service.
-import { didYouMean } from '../../core/did-you-mean.ts';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import { didYouMean } from '../../core/base/text/did-you-mean.ts';
+import { invalidArgument, VedetteError } from '../../core/base/errors.ts';
 
 export const ROLES = ['agent', 'broker', 'dashboard'] as const;
 export type Role = (typeof ROLES)[number];

@@ -1,11 +1,11 @@
 // Decides with which flags `vedette install server` installs the broker, the dashboard and the agent. An installed service keeps the flags
 // that the plan does not name. So the plan has only those that the user gave, and those that a new service needs.
 import { isIP } from 'node:net';
-import type { Identity } from '../../actors/stores/identity.ts';
-import { parseBasePath } from '../../actors/transports/base-path.ts';
+import type { Identity } from '../../actors/base/stores/identity.ts';
+import { parseBasePath } from '../../actors/transports/http/base-path.ts';
 import { isLoopback } from '../../actors/transports/loopback.ts';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { parseBrokerId } from '../../core/ids.ts';
+import { invalidArgument, VedetteError } from '../../core/base/errors.ts';
+import { parseBrokerId } from '../../core/base/ids.ts';
 import {
   localAddress,
   parseAddress,
@@ -13,9 +13,9 @@ import {
   parseHostNames,
   parsePeers,
   splitAddress,
-} from '../../core/units.ts';
-import { isCertificateName } from '../access/certs.ts';
-import { parseDomain } from '../access/domain.ts';
+} from '../../core/base/text/units.ts';
+import { isCertificateName } from '../manage/access/certs.ts';
+import { parseDomain } from '../manage/access/domain.ts';
 import type { Values } from '../common/flags.ts';
 import type { Settings } from './installed.ts';
 import type { Role } from './roles.ts';

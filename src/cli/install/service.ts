@@ -2,13 +2,13 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { packageRoot } from '../../actors/stores/package-root.ts';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { splitAddress } from '../../core/units.ts';
-import { parseDomain } from '../access/domain.ts';
-import { checkFree } from '../common/check-free.ts';
+import { packageRoot } from '../../actors/base/stores/package-root.ts';
+import { invalidArgument, VedetteError } from '../../core/base/errors.ts';
+import { splitAddress } from '../../core/base/text/units.ts';
+import { parseDomain } from '../manage/access/domain.ts';
+import { checkFree } from '../common/process/check-free.ts';
 import type { Command, Flag, Flags, Values } from '../common/flags.ts';
-import { installedWatchFlag, WATCHED_BY_ALL } from '../common/watch.ts';
+import { installedWatchFlag, WATCHED_BY_ALL } from '../run/agent/watch.ts';
 import { withNginxLines } from './beside-web-server.ts';
 import { installedSettings } from './installed.ts';
 import { earlierFlags } from './kept.ts';
@@ -33,9 +33,9 @@ export interface Service {
 }
 
 const COMMANDS: Readonly<Record<Role, () => Promise<Command>>> = {
-  agent: async () => (await import('../agent.ts')).agentCommand,
-  broker: async () => (await import('../broker.ts')).brokerCommand,
-  dashboard: async () => (await import('../dashboard.ts')).dashboardCommand,
+  agent: async () => (await import('../run/agent/agent.ts')).agentCommand,
+  broker: async () => (await import('../run/broker/broker.ts')).brokerCommand,
+  dashboard: async () => (await import('../run/dashboard.ts')).dashboardCommand,
 };
 
 /** Flags with paths. They are made absolute, because services run in another directory. */

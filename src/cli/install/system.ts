@@ -1,7 +1,7 @@
 // Changes to this host that installing and restoring share.
 import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdirSync } from 'node:fs';
-import { VedetteError } from '../../core/errors.ts';
+import { VedetteError } from '../../core/base/errors.ts';
 import { STATE_DIRECTORY } from './paths.ts';
 import type { Role } from './roles.ts';
 import { serviceUser } from './unit.ts';

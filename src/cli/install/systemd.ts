@@ -1,7 +1,7 @@
 // Starts services with systemd, and finds out whether they stay up.
 import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { VedetteError } from '../../core/errors.ts';
+import { VedetteError } from '../../core/base/errors.ts';
 import { run } from './system.ts';
 
 const MESSAGES_TIMEOUT_MS = 30_000;

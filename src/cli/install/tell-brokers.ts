@@ -1,14 +1,14 @@
 // Tells the cluster which dashboards and backups to expect, with the credentials of the installed services.
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { CertificateRole } from '../../actors/api/caller.ts';
-import { describeError, VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import type { BackupReport } from '../../core/upkeep/reports.ts';
-import { ageText, localAddress } from '../../core/units.ts';
+import type { CertificateRole } from '../../actors/base/api/caller.ts';
+import { describeError, VedetteError } from '../../core/base/errors.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import type { BackupReport } from '../../core/features/upkeep/reports.ts';
+import { ageText, localAddress } from '../../core/base/text/units.ts';
 import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
 import { credentialsOf } from '../common/connect.ts';
 import type { Values } from '../common/flags.ts';
-import { hint } from '../common/process.ts';
+import { hint } from '../common/process/process.ts';
 import { installedSettings, type Settings } from './installed.ts';
 
 /** After a boot, a broker may read its log for a while. */

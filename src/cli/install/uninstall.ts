@@ -1,7 +1,7 @@
 // `vedette uninstall`: undoes `vedette install`, but keeps the data, the flags, the certificates and the system user.
 import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
-import { isSystemdRunning } from '../../actors/transports/systemd.ts';
-import { VedetteError } from '../../core/errors.ts';
+import { isSystemdRunning } from '../../actors/transports/host/systemd.ts';
+import { VedetteError } from '../../core/base/errors.ts';
 import type { Command } from '../common/flags.ts';
 import { removeDisksTimer } from './disks-timer.ts';
 import { installedRoles, installedSettings, isArchiveInstalled } from './installed.ts';

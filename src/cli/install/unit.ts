@@ -1,6 +1,6 @@
 // The systemd unit of an installed process.
-import { invalidArgument } from '../../core/errors.ts';
-import { splitAddress } from '../../core/units.ts';
+import { invalidArgument } from '../../core/base/errors.ts';
+import { splitAddress } from '../../core/base/text/units.ts';
 import { STATE_DIRECTORY } from './paths.ts';
 import type { Role } from './roles.ts';
 

@@ -1,15 +1,15 @@
 // The last lines of an installation: what the agent watches, what it does not, and which rights it has.
-import { listSockets } from '../../actors/transports/list-sockets.ts';
-import { isSystemdRunning, ss } from '../../actors/transports/systemd.ts';
-import { describeError } from '../../core/errors.ts';
-import { parseHostName } from '../../core/ids.ts';
-import { coverageOf } from '../../core/services/coverage.ts';
-import { SS_ARGUMENTS } from '../../core/systemd/port-units.ts';
+import { listSockets } from '../../actors/transports/host/list-sockets.ts';
+import { isSystemdRunning, ss } from '../../actors/transports/host/systemd.ts';
+import { describeError } from '../../core/base/errors.ts';
+import { parseHostName } from '../../core/base/ids.ts';
+import { coverageOf } from '../../core/host/services/coverage.ts';
+import { SS_ARGUMENTS } from '../../core/host/systemd/port-units.ts';
 import { isOn, type Values } from '../common/flags.ts';
-import { withShortStep } from '../common/own-list.ts';
-import { disksFileOf } from '../common/own-pages.ts';
-import { WATCHED_BY_ALL, withWatched } from '../common/watch.ts';
-import { coverageText } from '../services/coverage-text.ts';
+import { withShortStep } from '../run/agent/own-list.ts';
+import { disksFileOf } from '../run/agent/own-pages.ts';
+import { WATCHED_BY_ALL, withWatched } from '../run/agent/watch.ts';
+import { coverageText } from '../manage/services/coverage-text.ts';
 import { awaitServices, installedAgent } from './installed-agent.ts';
 import { DISKS_FILE, unitName } from './paths.ts';
 import { isActive } from './systemd.ts';

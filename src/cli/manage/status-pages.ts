@@ -1,22 +1,22 @@
 // `vedette status-pages`: public status pages and their notes.
-import type { Json } from '../actors/api/table/json.ts';
-import { checkName } from '../core/alerts/rule.ts';
-import { invalidArgument, VedetteError } from '../core/errors.ts';
-import { statusPageKind } from '../core/status-pages/status-page.ts';
-import { shortList } from '../core/units.ts';
-import { print, timeText } from './alerts/output.ts';
-import { brokersFlag } from './cluster/ask-cluster.ts';
-import { runAction } from './common/actions.ts';
-import { type AskBrokers, findBrokers } from './common/ask-brokers.ts';
-import { credentialFlags } from './common/connect.ts';
-import { documentActions } from './common/document-actions.ts';
-import type { Command, Values } from './common/flags.ts';
-import { type EntryFormat, formatOf } from './common/named-entries.ts';
-import { jsonLine, printable } from './common/printable.ts';
-import { warnAbout } from './common/print-documents.ts';
-import { cell, table } from './common/table.ts';
-import { parseTime } from './common/time-range.ts';
-import { SUMMARIES } from './summaries.ts';
+import type { Json } from '../../actors/base/api/table/json.ts';
+import { checkName } from '../../core/alerts/rules/rule.ts';
+import { invalidArgument, VedetteError } from '../../core/base/errors.ts';
+import { statusPageKind } from '../../core/features/status-pages/status-page.ts';
+import { shortList } from '../../core/base/text/units.ts';
+import { print, timeText } from '../common/print/output.ts';
+import { brokersFlag } from '../common/ask-cluster.ts';
+import { runAction } from '../common/actions.ts';
+import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
+import { credentialFlags } from '../common/connect.ts';
+import { documentActions } from '../common/document-actions.ts';
+import type { Command, Values } from '../common/flags.ts';
+import { type EntryFormat, formatOf } from '../common/files/named-entries.ts';
+import { jsonLine, printable } from '../common/print/printable.ts';
+import { warnAbout } from '../common/print/print-documents.ts';
+import { cell, table } from '../common/print/table.ts';
+import { parseTime } from '../common/time-range.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 type Words = readonly string[];
 

@@ -1,30 +1,30 @@
 // `vedette storage verify|repair`: compares Redis with the brokers, host by host.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { BrokerPool } from '../actors/dashboard/broker-pool.ts';
-import { createComparison } from '../actors/redis/compare.ts';
-import { compareHosts, type Findings } from '../actors/redis/compare-hosts.ts';
-import type { Redis } from '../actors/redis/open-redis.ts';
-import { adminDefinition } from '../actors/transports/grpc/grpc-definitions.ts';
-import { didYouMean } from '../core/did-you-mean.ts';
-import { invalidArgument, unavailable, VedetteError } from '../core/errors.ts';
-import type { ClusterId, HostId } from '../core/ids.ts';
-import { parseStorageUrl, type RedisStorage, storageName } from '../core/storage-url.ts';
-import { countText, parseAddresses, shortList } from '../core/units.ts';
-import { createInspector } from '../streams/inspector.ts';
-import { createRandom } from '../streams/random.ts';
-import { createRealClock } from '../streams/real-clock.ts';
-import { withTimeout } from '../streams/with-timeout.ts';
-import { brokersFlag } from './cluster/ask-cluster.ts';
-import { adminClientOf, adminCredentialsOf, credentialFlags } from './common/connect.ts';
-import type { Command, Values } from './common/flags.ts';
-import { patientPool, showWaitsWith } from './common/patience.ts';
-import { openProgress } from './common/progress.ts';
-import { jsonLine } from './common/printable.ts';
-import { randomName } from './common/process.ts';
-import { redisOf } from './common/redis.ts';
-import { cell, table } from './common/table.ts';
-import { SUMMARIES } from './summaries.ts';
+import type { BrokerPool } from '../../actors/dashboard/brokers/broker-pool.ts';
+import { createComparison } from '../../actors/storage/redis/compare.ts';
+import { compareHosts, type Findings } from '../../actors/storage/redis/compare-hosts.ts';
+import type { Redis } from '../../actors/storage/redis/open-redis.ts';
+import { adminDefinition } from '../../actors/transports/grpc/grpc-definitions.ts';
+import { didYouMean } from '../../core/base/text/did-you-mean.ts';
+import { invalidArgument, unavailable, VedetteError } from '../../core/base/errors.ts';
+import type { ClusterId, HostId } from '../../core/base/ids.ts';
+import { parseStorageUrl, type RedisStorage, storageName } from '../../core/base/net/storage-url.ts';
+import { countText, parseAddresses, shortList } from '../../core/base/text/units.ts';
+import { createInspector } from '../../streams/charts/inspector.ts';
+import { createRandom } from '../../streams/random.ts';
+import { createRealClock } from '../../streams/time/real-clock.ts';
+import { withTimeout } from '../../streams/time/with-timeout.ts';
+import { brokersFlag } from '../common/ask-cluster.ts';
+import { adminClientOf, adminCredentialsOf, credentialFlags } from '../common/connect.ts';
+import type { Command, Values } from '../common/flags.ts';
+import { patientPool, showWaitsWith } from '../common/patience.ts';
+import { openProgress } from '../common/print/progress.ts';
+import { jsonLine } from '../common/print/printable.ts';
+import { randomName } from '../common/process/process.ts';
+import { redisOf } from '../run/broker/redis.ts';
+import { cell, table } from '../common/print/table.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 const ACTIONS = ['verify', 'repair'];
 

@@ -1,11 +1,11 @@
 // `vedette prometheus check FILE`: prints what will work of a prometheus.yml or a Compose stack, and the commands that come next.
-import { describeError, invalidArgument } from '../../core/errors.ts';
-import { findingText } from '../../core/scrape-targets/config-fields.ts';
-import { countText, durationText, shortList } from '../../core/units.ts';
+import { describeError, invalidArgument } from '../../core/base/errors.ts';
+import { findingText } from '../../core/host/scrape-targets/config-fields.ts';
+import { countText, durationText, shortList } from '../../core/base/text/units.ts';
 import type { Command, Values } from '../common/flags.ts';
-import { jsonLine } from '../common/printable.ts';
-import { configFileOf, prometheusVersionFlag } from '../common/scrape-config.ts';
-import { cell, table } from '../common/table.ts';
+import { jsonLine } from '../common/print/printable.ts';
+import { configFileOf, prometheusVersionFlag } from '../run/agent/scrape-config.ts';
+import { cell, table } from '../common/print/table.ts';
 import { examine, type Examined, type JobReport, type Remark } from './examine.ts';
 
 export const checkCommand: Command = {

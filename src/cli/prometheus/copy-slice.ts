@@ -3,12 +3,12 @@
 //   remote read ─▶ chunks ─▶ the samples that are wanted ─▶ bodies of remote write ─▶ Import, a few at a time
 //                                  └─▶ the figures of hosts ─────────────────▲
 import SnappyJS from 'snappyjs';
-import { COUNTER_NAMES } from '../../core/host-figures/derived.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { prometheus } from '../../core/proto.ts';
-import { type Chunk, visitSamples } from '../../core/protocols/float-chunks.ts';
-import { MalformedMessage } from '../../core/protocols/wire-reader.ts';
+import { COUNTER_NAMES } from '../../core/data/host-figures/derived.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import { limits } from '../../core/base/limits.ts';
+import { prometheus } from '../../core/data/proto/proto.ts';
+import { type Chunk, visitSamples } from '../../core/data/protocols/float-chunks.ts';
+import { MalformedMessage } from '../../core/data/protocols/wire-reader.ts';
 import { ImportFigures } from './import-figures.ts';
 import { isWithin, LOOKBACK_MS, type OwnScrapes } from './own-scrapes.ts';
 import { COUNTERS, instancesToMend, readStored } from './stored-counters.ts';

@@ -1,23 +1,23 @@
 // Finds what the agent will make of a prometheus.yml, and which commands come next. It reads only files, and connects to nothing.
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { findServer } from '../../actors/agent/kubernetes/watch.ts';
-import type { ConfigFile } from '../../actors/agent/scrape/config-ports.ts';
-import { findPaths, loadConfig, md5 } from '../../actors/agent/scrape/load-config.ts';
-import { foundInGroup } from '../../actors/agent/scrape/sources.ts';
-import { fileReader } from '../../actors/agent/scrape/target-files.ts';
-import type { ImportedRule } from '../../actors/provisioning/prometheus-rules.ts';
-import { describeError } from '../../core/errors.ts';
-import { ACCOUNT_DIRECTORY } from '../../core/kubernetes/kubeconfig.ts';
-import { nodeMetricsHint } from '../../core/prometheus/node-series.ts';
-import type { Finding } from '../../core/scrape-targets/config-fields.ts';
-import type { Config } from '../../core/scrape-targets/config.ts';
-import { targetsOfJob } from '../../core/scrape-targets/job-targets.ts';
-import type { Job } from '../../core/scrape-targets/job.ts';
-import { durationText } from '../../core/units.ts';
-import { finish } from '../../core/work.ts';
-import { readRuleFiles } from '../alerts/rule-files.ts';
-import { type Mount, realPath } from '../common/mounts.ts';
+import { findServer } from '../../actors/agent/watch/kubernetes/watch.ts';
+import type { ConfigFile } from '../../actors/agent/watch/scrape/config-ports.ts';
+import { findPaths, loadConfig, md5 } from '../../actors/agent/watch/scrape/load-config.ts';
+import { foundInGroup } from '../../actors/agent/watch/scrape/sources.ts';
+import { fileReader } from '../../actors/agent/watch/scrape/target-files.ts';
+import type { ImportedRule } from '../../actors/features/provisioning/prometheus-rules.ts';
+import { describeError } from '../../core/base/errors.ts';
+import { ACCOUNT_DIRECTORY } from '../../core/host/kubernetes/kubeconfig.ts';
+import { nodeMetricsHint } from '../../core/data/prometheus/node-series.ts';
+import type { Finding } from '../../core/host/scrape-targets/config-fields.ts';
+import type { Config } from '../../core/host/scrape-targets/config.ts';
+import { targetsOfJob } from '../../core/host/scrape-targets/job-targets.ts';
+import type { Job } from '../../core/host/scrape-targets/job.ts';
+import { durationText } from '../../core/base/text/units.ts';
+import { finish } from '../../core/base/work.ts';
+import { readRuleFiles } from '../manage/alerts/rule-files.ts';
+import { type Mount, realPath } from '../common/files/mounts.ts';
 import { rulesAbout } from './own-series.ts';
 
 /** One about a whole service has no file. */

@@ -1,12 +1,12 @@
 // Makes sure that the cluster can take an import, and will keep it.
-import { VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { vedette } from '../../core/proto.ts';
-import { ageText, DAY_MS, durationText, HOUR_MS, MINUTE_MS, sizeText } from '../../core/units.ts';
-import { type BrokerRetention, retentionsOf } from '../cluster/retentions.ts';
+import { VedetteError } from '../../core/base/errors.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import { limits } from '../../core/base/limits.ts';
+import type { vedette } from '../../core/data/proto/proto.ts';
+import { ageText, DAY_MS, durationText, HOUR_MS, MINUTE_MS, sizeText } from '../../core/base/text/units.ts';
+import { type BrokerRetention, retentionsOf } from '../manage/cluster/retentions.ts';
 import type { Values } from '../common/flags.ts';
-import { hint } from '../common/process.ts';
+import { hint } from '../common/process/process.ts';
 import type { Prometheus } from './systems.ts';
 
 export interface Range {

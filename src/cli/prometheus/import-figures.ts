@@ -1,23 +1,23 @@
-// Derives the figures of hosts from imported samples, as the leader of a shard does from live ones (actors/shard/hosts/figure-plan.ts).
+// Derives the figures of hosts from imported samples, as the leader of a shard does from live ones (actors/cluster/shard/hosts/figure-plan.ts).
 //
 // A slice of time keeps nothing for the next one. Its counters continue those that vedette has, so a resumed import is like any other.
-import { FigurePlan } from '../../actors/shard/hosts/figure-plan.ts';
-import { schemaOf } from '../../actors/shard/schemas.ts';
-import { SeriesMemory } from '../../actors/shard/series/series-memory.ts';
-import { SeriesStore } from '../../actors/shard/series/series-store.ts';
-import { cached } from '../../core/cached.ts';
-import type { Decimals } from '../../core/decimals.ts';
-import type { SeriesDefinition } from '../../core/frame.ts';
-import { sourceOf } from '../../core/host-figures/sources.ts';
-import { type HostMetric, hostMetrics } from '../../core/host-metrics.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { labelsOf } from '../../core/prometheus/selector.ts';
-import { fromPromqlLabels, instanceOf } from '../../core/prometheus/series.ts';
-import { labelKey } from '../../core/promql/samples.ts';
-import { type HostSeries, WriteRequestDraft } from '../../core/protocols/encode-write-request.ts';
-import { hostIdFrom } from '../../core/protocols/reported-series.ts';
-import { timeAt } from '../../core/series/sample-record.ts';
+import { FigurePlan } from '../../actors/cluster/shard/hosts/figure-plan.ts';
+import { schemaOf } from '../../actors/cluster/shard/schemas.ts';
+import { SeriesMemory } from '../../actors/cluster/shard/series/series-memory.ts';
+import { SeriesStore } from '../../actors/cluster/shard/series/series-store.ts';
+import { cached } from '../../core/base/cached.ts';
+import type { Decimals } from '../../core/base/text/decimals.ts';
+import type { SeriesDefinition } from '../../core/data/model/frame.ts';
+import { sourceOf } from '../../core/data/host-figures/sources.ts';
+import { type HostMetric, hostMetrics } from '../../core/data/model/host-metrics.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import { limits } from '../../core/base/limits.ts';
+import { labelsOf } from '../../core/data/prometheus/selector.ts';
+import { fromPromqlLabels, instanceOf } from '../../core/data/prometheus/series.ts';
+import { labelKey } from '../../core/data/promql/samples.ts';
+import { type HostSeries, WriteRequestDraft } from '../../core/data/protocols/encode-write-request.ts';
+import { hostIdFrom } from '../../core/data/protocols/reported-series.ts';
+import { timeAt } from '../../core/data/series/sample-record.ts';
 import { continued, type Sample, type Stored } from './stored-counters.ts';
 import type { Labels } from './systems.ts';
 

@@ -3,10 +3,10 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { describeFileError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { isObject } from '../../core/is-object.ts';
-import { hint } from '../common/process.ts';
+import { describeFileError } from '../../core/base/errors.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import { isObject } from '../../core/base/is-object.ts';
+import { hint } from '../common/process/process.ts';
 import type { Tally } from './copy-slice.ts';
 
 /** All samples from `fromMs` to before `nextMs` are stored. */

@@ -8,14 +8,14 @@
 //   2. A sample changes only if the step after it shows more growth than the exporter had. So a second run changes nothing, or continues a
 //      run that was stopped.
 import SnappyJS from 'snappyjs';
-import { roundTo } from '../../core/decimals.ts';
-import { unavailable } from '../../core/errors.ts';
-import { sourceOf } from '../../core/host-figures/sources.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { fromPromqlLabels } from '../../core/prometheus/series.ts';
-import { WriteRequestDraft } from '../../core/protocols/encode-write-request.ts';
-import { hostIdFrom } from '../../core/protocols/reported-series.ts';
+import { roundTo } from '../../core/base/text/decimals.ts';
+import { unavailable } from '../../core/base/errors.ts';
+import { sourceOf } from '../../core/data/host-figures/sources.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import { limits } from '../../core/base/limits.ts';
+import { fromPromqlLabels } from '../../core/data/prometheus/series.ts';
+import { WriteRequestDraft } from '../../core/data/protocols/encode-write-request.ts';
+import { hostIdFrom } from '../../core/data/protocols/reported-series.ts';
 import type { SliceCopy } from './copy-slice.ts';
 import { decimalsOfFigure, ImportFigures } from './import-figures.ts';
 import { COUNTERS, readStored, type Sample, type Stored, type StoredSeries } from './stored-counters.ts';

@@ -1,13 +1,13 @@
 // `vedette prometheus mend`: see mend-counters.ts.
 import type { AdminClient } from '../../actors/transports/grpc/admin-client.ts';
-import { invalidArgument } from '../../core/errors.ts';
-import { quotedAddress } from '../../core/secrets.ts';
-import { countText, shortList } from '../../core/units.ts';
-import { brokersFlag } from '../cluster/ask-cluster.ts';
+import { invalidArgument } from '../../core/base/errors.ts';
+import { quotedAddress } from '../../core/base/net/secrets.ts';
+import { countText, shortList } from '../../core/base/text/units.ts';
+import { brokersFlag } from '../common/ask-cluster.ts';
 import { adminClientOf, credentialFlags } from '../common/connect.ts';
 import type { Command } from '../common/flags.ts';
-import { jsonLine, printable } from '../common/printable.ts';
-import { hint } from '../common/process.ts';
+import { jsonLine, printable } from '../common/print/printable.ts';
+import { hint } from '../common/process/process.ts';
 import { mendCounters, type Suspects } from './mend-counters.ts';
 import { openImport, PROGRESS_MS, vedetteApi } from './systems.ts';
 

@@ -1,8 +1,8 @@
 // Finds the times in which vedette has scraped a target itself. Prometheus's samples of these times would double those of vedette.
-import { cached } from '../../core/cached.ts';
-import type { Millis } from '../../core/ids.ts';
-import { labelsText } from '../../core/promql/samples.ts';
-import { MINUTE_MS } from '../../core/units.ts';
+import { cached } from '../../core/base/cached.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import { labelsText } from '../../core/data/promql/samples.ts';
+import { MINUTE_MS } from '../../core/base/text/units.ts';
 import { type Api, type Labels, samplesOf } from './systems.ts';
 
 /** Both ends are inclusive. */

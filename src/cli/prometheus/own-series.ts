@@ -1,6 +1,6 @@
 // Finds the rules that read the series of Prometheus or Alertmanager themselves, which end with these programs.
-import type { ImportedRule } from '../../actors/provisioning/prometheus-rules.ts';
-import { exactValue, exprOf, partsOf } from '../../core/alerts/parsed-query.ts';
+import type { ImportedRule } from '../../actors/features/provisioning/prometheus-rules.ts';
+import { exactValue, exprOf, partsOf } from '../../core/alerts/rules/parsed-query.ts';
 
 /** vedette answers the job that scraped Prometheus. */
 const KEPT = /^(?:up|prometheus_config_last_reload_successful)$/;

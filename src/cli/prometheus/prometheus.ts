@@ -1,6 +1,6 @@
 // `vedette prometheus`: the commands that move a team from Prometheus. Each has its own flags.
-import { didYouMean } from '../../core/did-you-mean.ts';
-import { invalidArgument } from '../../core/errors.ts';
+import { didYouMean } from '../../core/base/text/did-you-mean.ts';
+import { invalidArgument } from '../../core/base/errors.ts';
 import type { Command } from '../common/flags.ts';
 import { SUMMARIES } from '../summaries.ts';
 

@@ -1,9 +1,9 @@
-// Reads the derived counters that vedette has (core/host-figures), so that an import can continue them, and `mend` can check them.
-import { type Decimals, roundTo } from '../../core/decimals.ts';
-import { describeError } from '../../core/errors.ts';
-import { DERIVED_FROM_IN_PROMQL } from '../../core/host-figures/derived.ts';
-import type { Millis } from '../../core/ids.ts';
-import { labelKey } from '../../core/promql/samples.ts';
+// Reads the derived counters that vedette has (core/data/host-figures), so that an import can continue them, and `mend` can check them.
+import { type Decimals, roundTo } from '../../core/base/text/decimals.ts';
+import { describeError } from '../../core/base/errors.ts';
+import { DERIVED_FROM_IN_PROMQL } from '../../core/data/host-figures/derived.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import { labelKey } from '../../core/data/promql/samples.ts';
 import { LOOKBACK_MS } from './own-scrapes.ts';
 import { type Api, type Labels, samplesOf } from './systems.ts';
 

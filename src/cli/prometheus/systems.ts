@@ -1,25 +1,25 @@
 // The two systems that `import` and `compare` ask: a Prometheus, and this cluster. Both answer Prometheus's HTTP API.
 import SnappyJS from 'snappyjs';
-import { crc32c } from '../../actors/stores/native-functions.ts';
+import { crc32c } from '../../actors/base/stores/native-functions.ts';
 import type { AdminClient } from '../../actors/transports/grpc/admin-client.ts';
 import { callDefinition } from '../../actors/transports/grpc/grpc-definitions.ts';
 import { beginningOf, httpRequest, type HttpResponse } from '../../actors/transports/outgoing/http-client.ts';
-import { describeError, invalidArgument, unavailable, VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { isObject } from '../../core/is-object.ts';
-import { limits } from '../../core/limits.ts';
-import type { vedette } from '../../core/proto.ts';
-import { type ChunkedSeries, encodeReadRequest, readFrames } from '../../core/protocols/remote-read.ts';
-import { quotedAddress } from '../../core/secrets.ts';
-import { MINUTE_MS, sizeText } from '../../core/units.ts';
-import { checkLogin } from '../../core/url-login.ts';
-import { brokersFlag } from '../cluster/ask-cluster.ts';
+import { describeError, invalidArgument, unavailable, VedetteError } from '../../core/base/errors.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import { isObject } from '../../core/base/is-object.ts';
+import { limits } from '../../core/base/limits.ts';
+import type { vedette } from '../../core/data/proto/proto.ts';
+import { type ChunkedSeries, encodeReadRequest, readFrames } from '../../core/data/protocols/remote-read.ts';
+import { quotedAddress } from '../../core/base/net/secrets.ts';
+import { MINUTE_MS, sizeText } from '../../core/base/text/units.ts';
+import { checkLogin } from '../../core/base/net/url-login.ts';
+import { brokersFlag } from '../common/ask-cluster.ts';
 import { credentialFlags } from '../common/connect.ts';
 import type { Flags, Values } from '../common/flags.ts';
 import { httpOptionsOf, prometheusHttpFlags } from '../common/http-flags.ts';
-import { hint } from '../common/process.ts';
+import { hint } from '../common/process/process.ts';
 import { periodOf, SINCE_HELP, timeOf } from '../common/time-range.ts';
-import { readYaml } from '../common/yaml.ts';
+import { readYaml } from '../common/files/yaml.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 export type Point = readonly [seconds: number, value: string];

@@ -1,50 +1,50 @@
 import { hostname } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { merge, Subject } from 'rxjs';
-import { createDashboard } from '../actors/dashboard/dashboard.ts';
-import { createBrokerLogins } from '../actors/dashboard/broker-logins.ts';
-import { type AskBrokers, createAskBrokers } from '../actors/dashboard/cluster-routes.ts';
-import { createKnownTokens } from '../actors/dashboard/known-tokens.ts';
-import { loginRoutes } from '../actors/dashboard/login-routes.ts';
-import { createFaults } from '../actors/dashboard/faults.ts';
-import { reportPresence } from '../actors/dashboard/presence.ts';
-import { installRoutes } from '../actors/dashboard/install-routes.ts';
-import { drawInThread } from '../actors/inspector/draw-in-thread.ts';
-import { askOverChannel } from '../actors/inspector/machine-channel.ts';
-import { mcpRoute } from '../actors/mcp/mcp-route.ts';
-import { protocolRoutes } from '../actors/protocols/protocol-routes.ts';
-import { createSampleForwarder } from '../actors/dashboard/sample-forwarder.ts';
-import { createPublicPages } from '../actors/status-pages/public-routes.ts';
-import { browserRoutes } from '../actors/sign-on/browser-routes.ts';
-import { createSignOnClient } from '../actors/sign-on/sign-on-client.ts';
-import { createProxyGate } from '../actors/transports/sign-on/proxy-gate.ts';
-import { openProgramArchives } from '../actors/stores/program-archive.ts';
-import { packageRoot } from '../actors/stores/package-root.ts';
-import { createGate } from '../actors/transports/access.ts';
-import { parseBasePath } from '../actors/transports/base-path.ts';
-import { type Certificates, certificateReport } from '../actors/transports/certificates.ts';
-import type { Credentials } from '../actors/transports/credentials.ts';
-import { webTransportRoute } from '../actors/transports/webtransport-route.ts';
-import { createMonitorClients } from '../actors/transports/grpc/grpc-client.ts';
-import { startHttpServer } from '../actors/transports/http-server.ts';
-import { openStaticFiles } from '../actors/transports/static-files.ts';
-import type { BrowserConnection } from '../actors/dashboard/browser-connection.ts';
-import { startWebTransport } from '../actors/transports/quic/webtransport-server.ts';
-import { startWsServer } from '../actors/transports/ws-server.ts';
-import { invalidArgument } from '../core/errors.ts';
-import { parseAddress, parseAddresses, parseHostNames, splitAddress } from '../core/units.ts';
-import type { DashboardReport } from '../core/upkeep/reports.ts';
-import type { Clock } from '../streams/clock.ts';
-import { createInspector } from '../streams/inspector.ts';
-import { createRandom } from '../streams/random.ts';
-import { createRealClock } from '../streams/real-clock.ts';
-import { type Domain, domainFlags, domainSettingsOf, startDomain } from './access/domain.ts';
-import { loginProxyFlags, loginProxyOf } from './access/login-proxy.ts';
-import { checkExposure, insecureFlag, isLocal } from './common/check-exposure.ts';
-import { isFromOtherAuthority, warnOfMissingNames } from './common/check-names.ts';
-import { checkFree } from './common/check-free.ts';
-import { credentialFlags, credentialsOf } from './common/connect.ts';
-import { createFetchJson } from './common/fetch-json.ts';
+import { createDashboard } from '../../actors/dashboard/dashboard.ts';
+import { createBrokerLogins } from '../../actors/dashboard/brokers/broker-logins.ts';
+import { type AskBrokers, createAskBrokers } from '../../actors/dashboard/cluster-routes.ts';
+import { createKnownTokens } from '../../actors/dashboard/known-tokens.ts';
+import { loginRoutes } from '../../actors/dashboard/login-routes.ts';
+import { createFaults } from '../../actors/dashboard/faults.ts';
+import { reportPresence } from '../../actors/dashboard/presence.ts';
+import { installRoutes } from '../../actors/dashboard/install-routes.ts';
+import { drawInThread } from '../../actors/base/inspector/draw-in-thread.ts';
+import { askOverChannel } from '../../actors/base/inspector/machine-channel.ts';
+import { mcpRoute } from '../../actors/features/mcp/mcp-route.ts';
+import { protocolRoutes } from '../../actors/storage/protocols/protocol-routes.ts';
+import { createSampleForwarder } from '../../actors/dashboard/sample-forwarder.ts';
+import { createPublicPages } from '../../actors/features/status-pages/public-routes.ts';
+import { browserRoutes } from '../../actors/dashboard/sign-on/browser-routes.ts';
+import { createSignOnClient } from '../../actors/dashboard/sign-on/sign-on-client.ts';
+import { createProxyGate } from '../../actors/transports/sign-on/proxy-gate.ts';
+import { openProgramArchives } from '../../actors/base/stores/program-archive.ts';
+import { packageRoot } from '../../actors/base/stores/package-root.ts';
+import { createGate } from '../../actors/transports/access.ts';
+import { parseBasePath } from '../../actors/transports/http/base-path.ts';
+import { type Certificates, certificateReport } from '../../actors/transports/certificates.ts';
+import type { Credentials } from '../../actors/transports/credentials.ts';
+import { webTransportRoute } from '../../actors/transports/http/webtransport-route.ts';
+import { createMonitorClients } from '../../actors/transports/grpc/grpc-client.ts';
+import { startHttpServer } from '../../actors/transports/http/http-server.ts';
+import { openStaticFiles } from '../../actors/transports/http/static-files.ts';
+import type { BrowserConnection } from '../../actors/dashboard/live/browser-connection.ts';
+import { startWebTransport } from '../../actors/transports/quic/webtransport-server.ts';
+import { startWsServer } from '../../actors/transports/http/ws-server.ts';
+import { invalidArgument } from '../../core/base/errors.ts';
+import { parseAddress, parseAddresses, parseHostNames, splitAddress } from '../../core/base/text/units.ts';
+import type { DashboardReport } from '../../core/features/upkeep/reports.ts';
+import type { Clock } from '../../streams/time/clock.ts';
+import { createInspector } from '../../streams/charts/inspector.ts';
+import { createRandom } from '../../streams/random.ts';
+import { createRealClock } from '../../streams/time/real-clock.ts';
+import { type Domain, domainFlags, domainSettingsOf, startDomain } from '../manage/access/domain.ts';
+import { loginProxyFlags, loginProxyOf } from '../manage/access/login-proxy.ts';
+import { checkExposure, insecureFlag, isLocal } from '../common/process/check-exposure.ts';
+import { isFromOtherAuthority, warnOfMissingNames } from '../common/process/check-names.ts';
+import { checkFree } from '../common/process/check-free.ts';
+import { credentialFlags, credentialsOf } from '../common/connect.ts';
+import { createFetchJson } from '../common/fetch-json.ts';
 import {
   basePathFlag,
   checkFlag,
@@ -54,9 +54,9 @@ import {
   quicFlag,
   seedBrokersFlag,
   type Values,
-} from './common/flags.ts';
-import { sizeHeapByLoad } from './common/heap-growth.ts';
-import { logFormatFlag, say, warn } from './common/log.ts';
+} from '../common/flags.ts';
+import { sizeHeapByLoad } from '../common/process/heap-growth.ts';
+import { logFormatFlag, say, warn } from '../common/process/log.ts';
 import {
   announce,
   processFigures,
@@ -64,12 +64,12 @@ import {
   randomName,
   stopSignal,
   supervisorChannel,
-} from './common/process.ts';
-import { withOpenApi } from '../actors/api/served-routes.ts';
-import { routeKeys, splitKey } from '../actors/api/table/routes.ts';
-import { feedWatchdog } from './common/watchdog.ts';
-import { isInstalledAs } from './install/paths.ts';
-import { SUMMARIES } from './summaries.ts';
+} from '../common/process/process.ts';
+import { withOpenApi } from '../../actors/base/api/served-routes.ts';
+import { routeKeys, splitKey } from '../../actors/base/api/table/routes.ts';
+import { feedWatchdog } from '../common/process/watchdog.ts';
+import { isInstalledAs } from '../install/paths.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export const dashboardCommand: Command = {
   name: 'dashboard',

@@ -1,9 +1,9 @@
-import { createFleet } from '../actors/fleet/fleet.ts';
-import { limits } from '../core/limits.ts';
-import { parseCount } from '../core/units.ts';
-import type { Command, Values } from './common/flags.ts';
-import { reporterFlags, runReporter } from './common/reporter.ts';
-import { SUMMARIES } from './summaries.ts';
+import { createFleet } from '../../actors/agent/fleet/fleet.ts';
+import { limits } from '../../core/base/limits.ts';
+import { parseCount } from '../../core/base/text/units.ts';
+import type { Command, Values } from '../common/flags.ts';
+import { reporterFlags, runReporter } from './agent/reporter.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export const fleetCommand: Command = {
   name: 'fleet',

@@ -6,14 +6,14 @@
 //   2. When an alert ends, a receiver is notified if it knows of the alert, or if it should have been told but could not be reached.
 //      Attempts stop after `giveUpAfterMs`.
 //   3. When a further series of an alert fails, no receiver counts as notified. So all are told again.
-import { type Change, changeFromProto } from '../explain/change.ts';
-import type { LogIndex, Millis } from '../ids.ts';
-import { instanceName } from '../instances.ts';
-import { limits } from '../limits.ts';
-import { promqlLabel } from '../prometheus/names.ts';
-import type { vedette } from '../proto.ts';
-import { type Waited, waitedFromProto } from '../waits/waited.ts';
-import { DEFAULT_SEVERITY } from './rule.ts';
+import { type Change, changeFromProto } from '../features/explain/change.ts';
+import type { LogIndex, Millis } from '../base/ids.ts';
+import { instanceName } from '../base/instances.ts';
+import { limits } from '../base/limits.ts';
+import { promqlLabel } from '../data/prometheus/names.ts';
+import type { vedette } from '../data/proto/proto.ts';
+import { type Waited, waitedFromProto } from '../host/waits/waited.ts';
+import { DEFAULT_SEVERITY } from './rules/rule.ts';
 
 export type AlertState = 'pending' | 'firing' | 'recovering' | 'silenced' | 'ended';
 
@@ -61,7 +61,7 @@ export interface Alert {
   readonly to: string[];
   /** The labels of the host. They are recorded, because a new leader may not know them at first. */
   readonly hostLabels: Readonly<Record<string, string>>;
-  /** The labels of its failing series that `labels` lacks, with all their values (core/labels.ts). */
+  /** The labels of its failing series that `labels` lacks, with all their values (core/data/model/labels.ts). */
   readonly seriesLabels?: Readonly<Record<string, string>>;
   /** A built-in alert waits after the end of one that stood in for it (stand-ins.ts). */
   readonly waitsUntilMs?: Millis;

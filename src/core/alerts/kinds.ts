@@ -1,18 +1,18 @@
 // Rules, silences and receivers as kinds of documents.
-import { documentKind, type Format } from '../control/document-kind.ts';
-import { silenceRoom } from '../control/documents.ts';
-import { invalidArgument } from '../errors.ts';
-import { limits } from '../limits.ts';
-import { tooLarge } from '../promql/regex.ts';
-import { checkLogin } from '../url-login.ts';
-import { parseStoredReceiver, withFormerKeys } from './former-keys.ts';
-import { parseMatchers, regexSizeOf } from './matchers.ts';
-import { receiverSecrets, shownReceiver } from './receiver-secrets.ts';
-import { parseReceiver } from './receiver.ts';
-import { checkName, ruleJson } from './rule.ts';
-import { parseSilence, type Silence } from './silence.ts';
-import { refuseUnclearZone } from './unclear-zones.ts';
-import { readRule, storedRule, writtenRule } from './stored-rule.ts';
+import { documentKind, type Format } from '../features/control/document-kind.ts';
+import { silenceRoom } from '../features/control/documents.ts';
+import { invalidArgument } from '../base/errors.ts';
+import { limits } from '../base/limits.ts';
+import { tooLarge } from '../data/promql/regex.ts';
+import { checkLogin } from '../base/net/url-login.ts';
+import { parseStoredReceiver, withFormerKeys } from './receivers/former-keys.ts';
+import { parseMatchers, regexSizeOf } from './send/matchers.ts';
+import { receiverSecrets, shownReceiver } from './receivers/receiver-secrets.ts';
+import { parseReceiver } from './receivers/parse-receiver.ts';
+import { checkName, ruleJson } from './rules/rule.ts';
+import { parseSilence, type Silence } from './send/silence.ts';
+import { refuseUnclearZone } from './send/unclear-zones.ts';
+import { readRule, storedRule, writtenRule } from './rules/stored-rule.ts';
 import type { Receiver } from './receivers/receiver.ts';
 
 export const ruleKind = documentKind({

@@ -1,7 +1,7 @@
 // The memory that the parts of a request take once they are decoded. Requests are measured by it before they are decoded: JSON in
 // json-size.ts, and protobuf in proto-size.ts.
 import { VedetteError } from './errors.ts';
-import { sizeText } from './units.ts';
+import { sizeText } from './text/units.ts';
 
 /** In bytes, as V8 needs them. A text also takes its characters. A list gets room for 17 items with its first one. */
 export const DECODED = { object: 64, emptyList: 48, list: 160, text: 24, number: 16 } as const;

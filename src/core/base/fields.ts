@@ -1,9 +1,9 @@
 // Reads the fields of rules, silences and receivers. Each reader throws a VedetteError INVALID_ARGUMENT that names the field.
-import { didYouMean } from '../did-you-mean.ts';
-import { invalidArgument, VedetteError } from '../errors.ts';
-import type { Millis } from '../ids.ts';
-import { isObject } from '../is-object.ts';
-import { durationOf, durationText } from '../units.ts';
+import { didYouMean } from './text/did-you-mean.ts';
+import { invalidArgument, VedetteError } from './errors.ts';
+import type { Millis } from './ids.ts';
+import { isObject } from './is-object.ts';
+import { durationOf, durationText } from './text/units.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 

@@ -9,7 +9,7 @@
 import { hash32 } from './hash.ts';
 import type { HostId } from './ids.ts';
 import { frames } from './limits/rows.ts';
-import { isLongerThan, isUnicode } from './unicode.ts';
+import { isLongerThan, isUnicode } from './text/unicode.ts';
 
 /** Holds the series that belong to no host, such as the results of recording rules. In PromQL, they have no label `instance`. */
 export const NO_HOST = 'vedette/no-host' as HostId;

@@ -4,8 +4,8 @@
 //   vote    up            down up     up         down      up
 //
 // Invariant: repeating never hides a service that fails again and again, such as a site with one dead server of two.
-import { invalidArgument } from '../errors.ts';
-import { limits } from '../limits.ts';
+import { invalidArgument } from './errors.ts';
+import { limits } from './limits.ts';
 
 const { unsteadyFailures, steadyRuns, recoveryRuns, retriesMax } = limits.checks;
 

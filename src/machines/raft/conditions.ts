@@ -1,12 +1,12 @@
 // The state of a member's links and of its disk, and the time that they add to its timeouts. The actor measures them
-// (actors/raft/measured-conditions.ts).
+// (actors/cluster/raft/measured-conditions.ts).
 //
 // Invariants
 //   1. Conditions change only how long a member waits. No vote, commit or read depends on a time, so a wrong measurement cannot lose an
 //      entry or cause a stale read.
 //   2. With quick links and a quick disk that has space, they add nothing.
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import { limits } from '../../core/base/limits.ts';
 
 export interface Conditions {
   /** The longest round trip to another member. */

@@ -1,5 +1,5 @@
 // The state of one group member, and the type of its decisions: pure functions from (context, event) to changes and effects.
-import type { BrokerId, LogIndex, Millis, Term } from '../../core/ids.ts';
+import type { BrokerId, LogIndex, Millis, Term } from '../../core/base/ids.ts';
 import { type Conditions, GOOD_CONDITIONS } from './conditions.ts';
 import { drawTimeout, type ElectionTimer } from './election-timer.ts';
 import type { RaftEffect, ReadId } from './effects.ts';

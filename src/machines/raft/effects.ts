@@ -12,7 +12,7 @@
 //      appends to this peer after a shortened one. Append messages to one peer leave in the order in which they were requested.
 //   6. A failed write ends the process (law 8 in docs/architecture.md). A full disk is not a failure: the actor refuses proposals before it
 //      asks the chart.
-import type { BrokerId, LogIndex, Term } from '../../core/ids.ts';
+import type { BrokerId, LogIndex, Term } from '../../core/base/ids.ts';
 import type { Configuration } from './membership.ts';
 import type { RaftMessage } from './messages.ts';
 

@@ -1,5 +1,5 @@
 // Random numbers in a pure chart: the context holds the generator's state, and each draw returns the next state.
-import type { Millis } from '../../core/ids.ts';
+import type { Millis } from '../../core/base/ids.ts';
 import { type Conditions, exchangeMs } from './conditions.ts';
 
 /** A member's election timer, and the random generator for its timeouts. */

@@ -11,8 +11,8 @@
 //      leader of an old term gets the newer term in reply to its messages (following.ts), and steps down.
 //   6. A member with a full disk lets the others go first. It still campaigns if nobody else is elected, because its log may be the only
 //      complete one, and because reads need a leader.
-import { assert } from '../../core/assert.ts';
-import type { Millis, Term } from '../../core/ids.ts';
+import { assert } from '../../core/base/assert.ts';
+import type { Millis, Term } from '../../core/base/ids.ts';
 import { replySlackMs } from './conditions.ts';
 import { drawHintDelay, drawTimeout } from './election-timer.ts';
 import { type Campaign, type Decision, NEVER, type RaftContext } from './context.ts';

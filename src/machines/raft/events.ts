@@ -1,5 +1,5 @@
 // The events of a group member. Each carries `at`, the monotonic clock when it was delivered: the chart has no clock of its own.
-import type { BrokerId, LogIndex, Millis, Term } from '../../core/ids.ts';
+import type { BrokerId, LogIndex, Millis, Term } from '../../core/base/ids.ts';
 import type { Conditions } from './conditions.ts';
 import type { ReadId } from './effects.ts';
 import type { MembershipTarget, PlacedConfiguration } from './membership.ts';
@@ -7,7 +7,7 @@ import type { RaftMessage } from './messages.ts';
 
 /**
  * The state of the link to the leader's broker. Heartbeats between brokers replace those of quiet groups
- * (actors/peers/broker-heartbeats.ts). The chart does not see those heartbeats; it gets this state with the events that need it.
+ * (actors/cluster/peers/broker-heartbeats.ts). The chart does not see those heartbeats; it gets this state with the events that need it.
  */
 export interface LinkState {
   /** The time at which the leader last confirmed that it leads this term. Time in which this process was paused does not count as silence. */

@@ -5,7 +5,7 @@
 // Invariants
 //   1. The result depends on the second longest gap, not on the longest. So one pause does not delay the next detection.
 //   2. Learned gaps halve every HALF_LIFE_MS. The result is never more than FACTOR times `gapMax`.
-import type { Millis } from '../../core/ids.ts';
+import type { Millis } from '../../core/base/ids.ts';
 
 interface Gap {
   readonly ms: Millis;

@@ -6,8 +6,8 @@
 //   2. A reply names only entries that are on disk here: it is sent after the write (`synced`).
 //   3. There is one leader per term. If two members claim to lead the same term, the process ends.
 //   4. The commit index never decreases, and never passes the last entry that is known to equal the leader's.
-import { assert } from '../../core/assert.ts';
-import type { LogIndex } from '../../core/ids.ts';
+import { assert } from '../../core/base/assert.ts';
+import type { LogIndex } from '../../core/base/ids.ts';
 import type { Decision, RaftContext } from './context.ts';
 import { apply, type RaftEffect, send } from './effects.ts';
 import type { RaftEvent } from './events.ts';

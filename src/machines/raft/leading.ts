@@ -6,8 +6,8 @@
 //      before it, without waiting for a client.
 //   2. The bytes that are appended but not committed are limited: a leader that is cut off from its quorum refuses proposals.
 //   3. When leadership ends, pending reads fail, and the progress of the followers is forgotten.
-import { assert, present } from '../../core/assert.ts';
-import type { BrokerId, Millis } from '../../core/ids.ts';
+import { assert, present } from '../../core/base/assert.ts';
+import type { BrokerId, Millis } from '../../core/base/ids.ts';
 import { backlogMs, replySlackMs } from './conditions.ts';
 import { leadsWithoutDisk } from './election.ts';
 import { drawTimeout } from './election-timer.ts';

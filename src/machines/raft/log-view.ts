@@ -8,8 +8,8 @@
 //   2. lastIndex ≥ firstIndex − 1. `previousTerm` is the term of the entry before firstIndex.
 //
 // Terms change rarely, and most lookups are for the newest entries, so every search starts at the end.
-import { assert } from '../../core/assert.ts';
-import type { LogIndex, Term } from '../../core/ids.ts';
+import { assert } from '../../core/base/assert.ts';
+import type { LogIndex, Term } from '../../core/base/ids.ts';
 import type { TermRun } from './messages.ts';
 
 export interface LogView {

@@ -12,8 +12,8 @@
 //      own term. (Without the latter, single-server changes are unsafe, as Ongaro reported in 2015.)
 //   3. Only the votes and replies of voters, in either half, count. The leader promotes a learner that is to become a
 //      voter (`joining`) once it has caught up.
-import { present } from '../../core/assert.ts';
-import type { BrokerId, LogIndex } from '../../core/ids.ts';
+import { present } from '../../core/base/assert.ts';
+import type { BrokerId, LogIndex } from '../../core/base/ids.ts';
 
 export interface Configuration {
   readonly voters: readonly BrokerId[];

@@ -1,6 +1,6 @@
 // The messages between the members of a group. Section numbers refer to Ongaro, "Consensus: Bridging Theory and Practice", 2014.
 // Messages here hold only the indexes and terms of entries; the actor adds the entries themselves.
-import type { BrokerId, LogIndex, Term } from '../../core/ids.ts';
+import type { BrokerId, LogIndex, Term } from '../../core/base/ids.ts';
 
 /** Consecutive entries of one term. The run starts at `first` and ends before the next run. */
 export interface TermRun {

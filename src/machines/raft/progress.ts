@@ -11,7 +11,7 @@
 //   2. `inflight` lists the messages without a reply, in ascending order. All of them end before next.
 //   3. The window limits `inflight` by messages and by bytes. Nearly every message is smaller than its share of the window, and counts as 0
 //      bytes. Only the actor knows the size of a message, and it reports the larger ones (`append.sent`).
-import type { LogIndex, Millis } from '../../core/ids.ts';
+import type { LogIndex, Millis } from '../../core/base/ids.ts';
 import type { RunId } from './messages.ts';
 
 export interface InFlight {

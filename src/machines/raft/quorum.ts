@@ -1,6 +1,6 @@
 // A quorum is a majority of the voters; during a change of members, a majority of each half: the old voters and the new ones. Any two
 // majorities of the same voters have a member in common, and the safety of Raft depends on that (§4.3 and §3.6.3 of Ongaro's dissertation).
-import type { BrokerId, LogIndex } from '../../core/ids.ts';
+import type { BrokerId, LogIndex } from '../../core/base/ids.ts';
 import type { Configuration } from './membership.ts';
 
 /** The size of a majority of `members`. */

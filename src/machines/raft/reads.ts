@@ -8,7 +8,7 @@
 //   3. A leader that has not heard from a quorum for the longest election timeout and two round trips steps down (check-quorum), and
 //      its reads fail.
 //   4. The index for a read stays valid, whatever happens next. So a late answer is still correct.
-import type { BrokerId, Millis } from '../../core/ids.ts';
+import type { BrokerId, Millis } from '../../core/base/ids.ts';
 import type { Decision, Leadership, PendingRead, RaftContext } from './context.ts';
 import { type RaftEffect, send } from './effects.ts';
 import type { RaftEvent } from './events.ts';

@@ -7,8 +7,8 @@
 //      start an election, if a voter holds the whole log.
 //   4. A change starts only if the voters with intact storage are a majority, both before and after it. Otherwise nobody could vouch
 //      for the others (repair.ts), and a joint configuration cannot be undone.
-import { present } from '../../core/assert.ts';
-import type { BrokerId, LogIndex, Millis } from '../../core/ids.ts';
+import { present } from '../../core/base/assert.ts';
+import type { BrokerId, LogIndex, Millis } from '../../core/base/ids.ts';
 import type { Decision, Leadership, Outcome, RaftContext } from './context.ts';
 import { type RaftEffect, send } from './effects.ts';
 import { extend, runsBetween, termAt } from './log-view.ts';

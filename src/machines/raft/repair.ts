@@ -31,7 +31,7 @@
 //   2. A repair ends when the process that needed it (`runId`) answers the vouch. It also ends when the member, now intact, says
 //      that it holds E: then the message that started the repair is older than the vouch, and arrived late. (The member cannot
 //      have said so before it lost its disk, because E did not exist then.)
-import type { BrokerId, LogIndex, Millis } from '../../core/ids.ts';
+import type { BrokerId, LogIndex, Millis } from '../../core/base/ids.ts';
 import type { Decision, RaftContext } from './context.ts';
 import { type RaftEffect, send } from './effects.ts';
 import { termAt } from './log-view.ts';

@@ -8,8 +8,8 @@
 //      3.7).
 //   4. No follower is sent more than its window allows (progress.ts), nor more than BURST messages in one step. Each reply triggers the next
 //      burst, so the window opens within a few round trips, and a follower that is far behind does not make a step long.
-import { assert } from '../../core/assert.ts';
-import type { BrokerId, LogIndex, Millis } from '../../core/ids.ts';
+import { assert } from '../../core/base/assert.ts';
+import type { BrokerId, LogIndex, Millis } from '../../core/base/ids.ts';
 import type { Leadership, RaftContext } from './context.ts';
 import { leadershipCopy, tableCopy } from './copies.ts';
 import { type RaftEffect, send } from './effects.ts';

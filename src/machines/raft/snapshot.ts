@@ -20,8 +20,8 @@
 //      entry at the base. In that case, no later entry of its log is committed.
 //   3. The leader sends no entries to a follower during a snapshot transfer. The transfer ends when the actor reports its end,
 //      when a reply shows that the follower has everything that the leader removed, or when the term ends.
-import { assert } from '../../core/assert.ts';
-import type { BrokerId, LogIndex, Millis } from '../../core/ids.ts';
+import { assert } from '../../core/base/assert.ts';
+import type { BrokerId, LogIndex, Millis } from '../../core/base/ids.ts';
 import { replySlackMs } from './conditions.ts';
 import type { Decision, RaftContext } from './context.ts';
 import { apply, type RaftEffect, send } from './effects.ts';

@@ -10,8 +10,8 @@
 //   2. A transfer always ends: when the leader steps down, after one election timeout (longer on slow links and disks), or when it is
 //      cancelled or replaced by a transfer to another member. Repeating the request does not extend it.
 //   3. A member with a full disk does not take over.
-import { present } from '../../core/assert.ts';
-import type { BrokerId } from '../../core/ids.ts';
+import { present } from '../../core/base/assert.ts';
+import type { BrokerId } from '../../core/base/ids.ts';
 import type { Decision, Leadership, RaftContext } from './context.ts';
 import { type RaftEffect, send, type TransferFailure } from './effects.ts';
 import type { RaftEvent } from './events.ts';

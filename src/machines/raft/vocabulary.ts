@@ -161,7 +161,7 @@ const byAction = {
   askRound: leading.askRound,
 } satisfies Record<string, Decision>;
 
-/** Passed to runMachine(), which uses it to speed up frequent steps (streams/quiet-step.ts). */
+/** Passed to runMachine(), which uses it to speed up frequent steps (streams/charts/quiet-step.ts). */
 export const raftDecisions = { byAction, copyOf };
 
 const entries = Object.entries(byAction).map(([name, decision]) => [name, decide(decision)] as const);

@@ -1,6 +1,6 @@
 // The inspection stream: events about every running statechart. Where Stately has a name for an event, it is used (`@xstate.actor`). The
 // events add the transition taken, its effects, the time and a sequence number.
-import type { Millis } from '../core/ids.ts';
+import type { Millis } from '../../core/base/ids.ts';
 
 interface Common {
   /** The id of the running statechart, e.g. `broker-1/raft/control`. */

@@ -2,10 +2,10 @@
 // nobody watches, this costs very little: a step increments a counter, and a change of state adds a small record to a list of limited length.
 import { concat, defer, filter, mergeMap, Observable, Subject } from 'rxjs';
 import type { AnyMachineSnapshot, AnyStateMachine } from 'xstate';
-import { cached } from '../core/cached.ts';
-import type { Millis } from '../core/ids.ts';
-import { consume } from './channel.ts';
-import type { Clock } from './clock.ts';
+import { cached } from '../../core/base/cached.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import { consume } from '../channel.ts';
+import type { Clock } from '../time/clock.ts';
 import type { Inspection } from './inspection.ts';
 import { createMessageLog, type MessageLog } from './message-log.ts';
 import { type ChartStreams, statePaths, type Transition } from './transition.ts';

@@ -1,10 +1,10 @@
 // Records the messages that this broker sends and receives in the control group, and its heartbeats, while the inspector shows them.
 // Votes are rare, and people look for them afterwards, so they are always recorded.
 import { Subject, type Subscription } from 'rxjs';
-import type { BrokerId, Millis, Term } from '../core/ids.ts';
-import { limits } from '../core/limits.ts';
-import type { RaftMessage } from '../machines/raft/messages.ts';
-import type { Clock, Timer } from './clock.ts';
+import type { BrokerId, Millis, Term } from '../../core/base/ids.ts';
+import { limits } from '../../core/base/limits.ts';
+import type { RaftMessage } from '../../machines/raft/messages.ts';
+import type { Clock, Timer } from '../time/clock.ts';
 
 /** A message, as its sender or its receiver saw it. */
 export interface SeenMessage {

@@ -6,11 +6,11 @@
 // twice as fast.
 //
 // Invariants
-//   1. The result equals that of xstate (test/unit/quiet-step.test.ts).
+//   1. The result equals that of xstate (test/unit/streams/quiet-step.test.ts).
 //   2. Everything else is left to xstate: an event for several regions, other targets, `always`, raised events, wildcards, composed guards,
 //      enqueued actions that are not in `decisions`, and whatever throws. Steps are pure, so xstate can repeat a step that was begun here.
 import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode, EventObject, StateValue } from 'xstate';
-import { cached } from '../core/cached.ts';
+import { cached } from '../../core/base/cached.ts';
 import type { SteppedAction } from './stepper.ts';
 
 /** The actions of a chart as functions. The chart's own actions must do the same. */

@@ -12,9 +12,9 @@
 //   4. If a step or an effect throws, the sender of the event gets the exception (channel.ts).
 import type { Observable } from 'rxjs';
 import type { AnyEventObject, AnyMachineSnapshot, AnyStateMachine, EventFrom, InputFrom, SnapshotFrom } from 'xstate';
-import { AssertionError, assert } from '../core/assert.ts';
-import { Channel, consume } from './channel.ts';
-import type { Clock, Timer } from './clock.ts';
+import { AssertionError, assert } from '../../core/base/assert.ts';
+import { Channel, consume } from '../channel.ts';
+import type { Clock, Timer } from '../time/clock.ts';
 import type { Inspector } from './inspector.ts';
 import type { Decisions } from './quiet-step.ts';
 import { createStepper, type SteppedAction } from './stepper.ts';

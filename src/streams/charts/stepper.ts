@@ -2,7 +2,7 @@
 //
 // xstate's own `transition()` does the same, but creates a temporary actor for each call (14–20 µs, and it calls the context factory
 // without input). Here all steps of a machine share one inert scope (2.6 µs). Frequent steps are faster still
-// (quiet-step.ts). test/unit/quiet-step.test.ts compares the results with those of `transition()`.
+// (quiet-step.ts). test/unit/streams/quiet-step.test.ts compares the results with those of `transition()`.
 import {
   type AnyActorRef,
   type AnyActorScope,
@@ -12,7 +12,7 @@ import {
   type InputFrom,
   type SnapshotFrom,
 } from 'xstate';
-import { cached } from '../core/cached.ts';
+import { cached } from '../../core/base/cached.ts';
 import { createQuietStep, type Decisions, type QuietStep } from './quiet-step.ts';
 
 /** An action that a step returns. Built-in ones are named `xstate.…`. */

@@ -1,7 +1,7 @@
 // The two streams of a running statechart, and the names of its states.
 import type { Observable } from 'rxjs';
 import type { AnyEventObject, AnyMachineSnapshot } from 'xstate';
-import { cached } from '../core/cached.ts';
+import { cached } from '../../core/base/cached.ts';
 
 /** Both streams are hot, and complete when the chart is stopped. */
 export interface ChartStreams<Snapshot = AnyMachineSnapshot, Event = AnyEventObject> {

@@ -1,7 +1,7 @@
 // Exponential backoff with full jitter (Brooker, "Exponential Backoff And Jitter", AWS Architecture Blog, 2015): clients that
 // failed together do not all retry together.
-import type { Millis } from '../core/ids.ts';
-import type { Random } from './random.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import type { Random } from '../random.ts';
 
 export interface Backoff {
   readonly baseMs: Millis;

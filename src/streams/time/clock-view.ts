@@ -1,8 +1,8 @@
 // The clocks of one process, derived from another clock. For simulated processes, and for real ones with injected faults: the clocks may be
 // wrong, fast or slow, and the process may be paused or dead. A crash revokes the view, so nothing that the dead process has started runs
 // any more.
-import { assert } from '../core/assert.ts';
-import type { Millis } from '../core/ids.ts';
+import { assert } from '../../core/base/assert.ts';
+import type { Millis } from '../../core/base/ids.ts';
 import type { Clock, Timer } from './clock.ts';
 
 export interface ClockViewOptions {

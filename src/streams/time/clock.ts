@@ -1,7 +1,7 @@
 // Outside `src/cli` and the adapters, all code reads the time and starts timers through a Clock: the real one in production, the virtual
 // one in tests and in the simulator.
-import type { Millis } from '../core/ids.ts';
-import type { TimeRange } from '../core/trusted-time.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import type { TimeRange } from '../../core/base/trusted-time.ts';
 
 export interface Timer {
   /** A cancelled timer never fires. Cancelling twice, or after it has fired, does nothing. */
@@ -23,7 +23,7 @@ export interface Clock {
   range?(): TimeRange;
 }
 
-/** The range in which the true time is. Use it instead of `now` to decide that data is removed or refused (core/trusted-time.ts). */
+/** The range in which the true time is. Use it instead of `now` to decide that data is removed or refused (core/base/trusted-time.ts). */
 export function timeRange(clock: Clock): TimeRange {
   if (clock.range !== undefined) return clock.range();
   const now = clock.now();

@@ -5,8 +5,8 @@
 //
 // A round handles its own failures. One that rejects is an unhandled rejection, like any other bug.
 import { exhaustMap, Observable } from 'rxjs';
-import type { Millis } from '../core/ids.ts';
-import { Channel, consume } from './channel.ts';
+import type { Millis } from '../../core/base/ids.ts';
+import { Channel, consume } from '../channel.ts';
 import type { Clock, Timer } from './clock.ts';
 import { repeat } from './repeat.ts';
 

@@ -3,7 +3,7 @@
 // Timers of Node.js may fire slightly early, overflow after 25 days, and do not keep the order of different delays. So we use just one of
 // them, to wake our own timer queue, which meets the contract of clock.ts.
 import { createHistogram } from 'node:perf_hooks';
-import type { Millis } from '../core/ids.ts';
+import type { Millis } from '../../core/base/ids.ts';
 import type { Clock } from './clock.ts';
 import { TimerQueue } from './timer-queue.ts';
 

@@ -1,4 +1,4 @@
-import type { Millis } from '../core/ids.ts';
+import type { Millis } from '../../core/base/ids.ts';
 import type { Clock, Timer } from './clock.ts';
 
 /** The delay until the next round of periodic work. Waking an idle process costs more than most of that work, so rounds fall together. */

@@ -1,4 +1,4 @@
-import type { Millis } from '../core/ids.ts';
+import type { Millis } from '../../core/base/ids.ts';
 import type { Clock } from './clock.ts';
 
 export const sleep = (clock: Clock, ms: Millis): Promise<void> =>

@@ -1,6 +1,6 @@
 // The timers of a clock: a binary heap ordered by due time and then by the order in which they were started. A cancelled timer stays in
 // the heap and is skipped; when there are too many of them, they are removed together.
-import type { Millis } from '../core/ids.ts';
+import type { Millis } from '../../core/base/ids.ts';
 import type { Timer } from './clock.ts';
 
 /** Cancelled timers are removed when there are at least this many, and at least half of all timers are cancelled. */

@@ -7,8 +7,8 @@
 //   3. A callback never runs synchronously, nor before its whole delay has passed.
 //   4. Every moment is a multiple of 1/1024 ms, so moments and their differences are exact in binary. Otherwise rounding could make a timer
 //      that checks `at - began >= delay` fire slightly too early, restart with a delay of 0, and so loop forever.
-import { assert } from '../core/assert.ts';
-import type { Millis } from '../core/ids.ts';
+import { assert } from '../../core/base/assert.ts';
+import type { Millis } from '../../core/base/ids.ts';
 import type { Clock, Timer } from './clock.ts';
 import { TimerQueue } from './timer-queue.ts';
 

@@ -1,5 +1,5 @@
-import { unavailable } from '../core/errors.ts';
-import type { Millis } from '../core/ids.ts';
+import { unavailable } from '../../core/base/errors.ts';
+import type { Millis } from '../../core/base/ids.ts';
 import type { Clock } from './clock.ts';
 
 /** Waits for `answer`. @throws VedetteError UNAVAILABLE with `message` if it takes longer than `ms`. */

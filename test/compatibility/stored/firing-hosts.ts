@@ -2,8 +2,8 @@
 import { pathToFileURL } from 'node:url';
 import { createMemoryDisk, type MemoryDisk } from '../../../scenarios/engine/world/memory-disk.ts';
 import type { World } from '../../../scenarios/engine/world/world.ts';
-import type { SeriesDefinition } from '../../../src/core/frame.ts';
-import type { AgentId, HostId, Millis } from '../../../src/core/ids.ts';
+import type { SeriesDefinition } from '../../../src/core/data/model/frame.ts';
+import type { AgentId, HostId, Millis } from '../../../src/core/base/ids.ts';
 
 /** What the release recorded. */
 export interface FiringState {
@@ -44,22 +44,22 @@ export function diskWith({ clock }: World, files: FiringState['files']): MemoryD
 export async function startHost(checkout: string, world: World, host: string, dataUsed = () => 0.1): Promise<void> {
   type Parts = typeof import('../../../src/actors/agent/agent.ts') &
     typeof import('../../../src/actors/agent/schema-table.ts') &
-    typeof import('../../../src/actors/stores/queue.ts') &
-    typeof import('../../../src/core/crc32c.ts') &
-    typeof import('../../../src/core/limits.ts') &
-    typeof import('../../../src/streams/inspector.ts') &
+    typeof import('../../../src/actors/base/stores/queue/queue.ts') &
+    typeof import('../../../src/core/base/crc32c.ts') &
+    typeof import('../../../src/core/base/limits.ts') &
+    typeof import('../../../src/streams/charts/inspector.ts') &
     typeof import('../../../src/streams/random.ts') &
     typeof import('../../../scenarios/engine/world/memory-disk.ts');
   const paths = [
     ...[
       'src/actors/agent/agent.ts',
       'src/actors/agent/schema-table.ts',
-      'src/actors/stores/queue.ts',
-      'src/core/crc32c.ts',
+      'src/actors/base/stores/queue/queue.ts',
+      'src/core/base/crc32c.ts',
     ],
     ...[
-      'src/core/limits.ts',
-      'src/streams/inspector.ts',
+      'src/core/base/limits.ts',
+      'src/streams/charts/inspector.ts',
       'src/streams/random.ts',
       'scenarios/engine/world/memory-disk.ts',
     ],

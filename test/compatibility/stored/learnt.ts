@@ -2,7 +2,7 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePortBase } from '../../../scenarios/engine/live/ports.ts';
-import type { RememberedService } from '../../../src/actors/agent/services/plan.ts';
+import type { RememberedService } from '../../../src/actors/agent/watch/services/plan.ts';
 import { tempDirectory } from '../../support/temp.ts';
 import { start } from '../program.ts';
 import { startEngine } from './containers.ts';

@@ -2,7 +2,7 @@
 // outage.test.ts share it. It uses only the routes, and remote write.
 import { strict as assert } from 'node:assert';
 import type { World } from '../../../scenarios/engine/world/world.ts';
-import type { SendMessage } from '../../../src/actors/alerts/send-message.ts';
+import type { SendMessage } from '../../../src/actors/alerts/send/send-message.ts';
 import { answerOf } from '../../support/scenes.ts';
 import { bodyOf } from './series.ts';
 

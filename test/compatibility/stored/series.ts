@@ -1,7 +1,7 @@
 // The samples of other programs in the fixtures, which are stored as series and not as rows.
 import { strict as assert } from 'node:assert';
 import { compress } from 'snappyjs';
-import { prometheus } from '../../../src/core/proto.ts';
+import { prometheus } from '../../../src/core/data/proto/proto.ts';
 import { json, request } from '../program.ts';
 import { callOnce } from '../report.ts';
 

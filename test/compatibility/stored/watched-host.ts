@@ -3,9 +3,9 @@
 import { mkdirSync, symlinkSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { HostId } from '../../../src/core/ids.ts';
+import type { HostId } from '../../../src/core/base/ids.ts';
 import { createRandom } from '../../../src/streams/random.ts';
-import { createVirtualClock } from '../../../src/streams/virtual-clock.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 import { fakeHost } from '../../support/fake-host.ts';
 
 type Parts = typeof import('./agent-parts.ts');

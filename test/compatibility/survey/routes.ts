@@ -1,6 +1,6 @@
 // Calls every route with all its parameters, and notes the status and the fields of each answer. A server that lacks a route has no names for it.
 import { compress } from 'snappyjs';
-import { prometheus } from '../../../src/core/proto.ts';
+import { prometheus } from '../../../src/core/data/proto/proto.ts';
 import { json, otlpGauge, request } from '../program.ts';
 import { fieldsOf, type Names } from './names.ts';
 

@@ -1,14 +1,14 @@
-// An agent finds Debian's MariaDB, and a user follows its hints. The tests build on each other. test/sim/service-alerts.test.ts has the alerts.
+// An agent finds Debian's MariaDB, and a user follows its hints. The tests build on each other. test/sim/alerts/service-alerts.test.ts has the alerts.
 // level: slow
 // watchdog: 300s
 // needs: mariadb mysqld-exporter curl ip
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Json } from '../../src/actors/api/table/json.ts';
-import { readSample, readSeries } from '../../src/core/protocols/scrape/exposition.ts';
-import { shellWord } from '../../src/core/services/shell.ts';
-import { mayMakeHost, type ServiceHost, queryAt, startServiceHost } from '../support/service-host.ts';
-import { until } from '../support/until.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import { readSample, readSeries } from '../../../src/core/data/protocols/scrape/exposition.ts';
+import { shellWord } from '../../../src/core/host/services/shell.ts';
+import { mayMakeHost, type ServiceHost, queryAt, startServiceHost } from '../../support/service-host.ts';
+import { until } from '../../support/until.ts';
 
 const test = suite('MariaDB');
 const SMALL = '--innodb-log-file-size=4M --innodb-buffer-pool-size=16M';

@@ -7,10 +7,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { freePortBase } from '../../scenarios/engine/live/ports.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { until } from '../support/until.ts';
-import { startVedette, type VedetteProcess } from '../support/vedette-process.ts';
+import { freePortBase } from '../../../scenarios/engine/live/ports.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { until } from '../../support/until.ts';
+import { startVedette, type VedetteProcess } from '../../support/vedette-process.ts';
 
 const test = suite('node_exporter');
 const directory = tempDirectory('node-exporter');

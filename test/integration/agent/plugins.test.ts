@@ -5,12 +5,12 @@ import { strict as assert } from 'node:assert';
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { test } from 'uvu';
-import { loadScripts } from '../../src/cli/common/scripts.ts';
-import { present } from '../../src/core/assert.ts';
-import { createRealClock } from '../../src/streams/real-clock.ts';
-import { startTalking } from '../support/probe-servers.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { until } from '../support/until.ts';
+import { loadScripts } from '../../../src/cli/run/agent/scripts.ts';
+import { present } from '../../../src/core/base/assert.ts';
+import { createRealClock } from '../../../src/streams/time/real-clock.ts';
+import { startTalking } from '../../support/probe-servers.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { until } from '../../support/until.ts';
 
 const plugins = dirname(process.env['VEDETTE_CHECK_TCP'] ?? '/usr/lib/nagios/plugins/check_tcp');
 

@@ -9,17 +9,17 @@ import { type AddressInfo, connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import type { TLSSocket } from 'node:tls';
 import { test } from 'uvu';
-import { watchConfig } from '../../src/actors/agent/scrape/config-targets.ts';
-import type { ScrapedTarget } from '../../src/actors/agent/scrape/running-target.ts';
-import { fetchPage } from '../../src/actors/transports/fetch-page.ts';
-import { nodeConfigFiles, resolveDns } from '../../src/actors/transports/scrape-world.ts';
-import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
-import { describeError } from '../../src/core/errors.ts';
-import { createRealClock } from '../../src/streams/real-clock.ts';
-import { closedPort, issue, startDns } from '../support/probe-servers.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { until } from '../support/until.ts';
-import { startVedette } from '../support/vedette-process.ts';
+import { watchConfig } from '../../../src/actors/agent/watch/scrape/config-targets.ts';
+import type { ScrapedTarget } from '../../../src/actors/agent/watch/scrape/running-target.ts';
+import { fetchPage } from '../../../src/actors/transports/fetch-page.ts';
+import { nodeConfigFiles, resolveDns } from '../../../src/actors/transports/scrape-world.ts';
+import { parseRuleFile } from '../../../src/cli/manage/alerts/rule-file.ts';
+import { describeError } from '../../../src/core/base/errors.ts';
+import { createRealClock } from '../../../src/streams/time/real-clock.ts';
+import { closedPort, issue, startDns } from '../../support/probe-servers.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { until } from '../../support/until.ts';
+import { startVedette } from '../../support/vedette-process.ts';
 
 const directory = tempDirectory('scrape-config');
 const write = (name: string, content: string | Buffer) => {

@@ -9,11 +9,11 @@ import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'uvu';
-import { freePortBase } from '../../scenarios/engine/live/ports.ts';
-import type { Json } from '../../src/actors/api/table/json.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { until } from '../support/until.ts';
-import { startVedette } from '../support/vedette-process.ts';
+import { freePortBase } from '../../../scenarios/engine/live/ports.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { until } from '../../support/until.ts';
+import { startVedette } from '../../support/vedette-process.ts';
 
 type Targets = Json<'PrometheusTargets'>['data'];
 

@@ -4,11 +4,11 @@
 // needs: postgresql redis-server nginx postgres-exporter redis-exporter nginx-exporter curl ip
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Json } from '../../src/actors/api/table/json.ts';
-import { readSample, readSeries } from '../../src/core/protocols/scrape/exposition.ts';
-import { shellWord } from '../../src/core/services/shell.ts';
-import { mayMakeHost, type ServiceHost, queryAt, startServiceHost } from '../support/service-host.ts';
-import { until } from '../support/until.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import { readSample, readSeries } from '../../../src/core/data/protocols/scrape/exposition.ts';
+import { shellWord } from '../../../src/core/host/services/shell.ts';
+import { mayMakeHost, type ServiceHost, queryAt, startServiceHost } from '../../support/service-host.ts';
+import { until } from '../../support/until.ts';
 
 const test = suite('services');
 const WAIT_MS = 60_000;

@@ -10,13 +10,13 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Json } from '../../src/actors/api/table/json.ts';
-import { linkMark } from '../../src/core/alerts/link-mark.ts';
-import { freePortBase } from '../../scenarios/engine/live/ports.ts';
-import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { until } from '../support/until.ts';
-import { startVedette } from '../support/vedette-process.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import { linkMark } from '../../../src/core/alerts/messages/link-mark.ts';
+import { freePortBase } from '../../../scenarios/engine/live/ports.ts';
+import { parseRuleFile } from '../../../src/cli/manage/alerts/rule-file.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { until } from '../../support/until.ts';
+import { startVedette } from '../../support/vedette-process.ts';
 
 interface Answer {
   readonly rule: Readonly<Record<string, unknown>>;

@@ -6,12 +6,12 @@ import { createServer as createTlsServer } from 'node:https';
 import { type AddressInfo, connect, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { suite } from 'uvu';
-import { openRemoteWriteTarget } from '../../src/actors/transports/remote-write-target.ts';
-import { sendMessage } from '../../src/actors/transports/notifications/send-message.ts';
-import { createAuthority } from '../../src/actors/transports/sign-certificates.ts';
-import { payloadOf } from '../../src/core/alerts/messages/payloads.ts';
-import { parseReceiver } from '../../src/core/alerts/receiver.ts';
-import { notifiedAlert } from '../support/notified-alert.ts';
+import { openRemoteWriteTarget } from '../../../src/actors/transports/remote-write-target.ts';
+import { sendMessage } from '../../../src/actors/transports/notifications/send-message.ts';
+import { createAuthority } from '../../../src/actors/transports/sign-certificates.ts';
+import { payloadOf } from '../../../src/core/alerts/messages/payloads.ts';
+import { parseReceiver } from '../../../src/core/alerts/receivers/parse-receiver.ts';
+import { notifiedAlert } from '../../support/notified-alert.ts';
 
 const test = suite<{ server: Server; url: string }>('HTTP targets');
 

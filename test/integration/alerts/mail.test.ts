@@ -5,13 +5,13 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 import { hostname } from 'node:os';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createSender } from '../../src/actors/alerts/sender.ts';
-import { sendMessage } from '../../src/actors/transports/notifications/send-message.ts';
-import { createAuthority, createSelfSigned } from '../../src/actors/transports/sign-certificates.ts';
-import { parseReceiver } from '../../src/core/alerts/receiver.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { startMailServer } from '../support/mail-server.ts';
-import { notifiedAlert } from '../support/notified-alert.ts';
+import { createSender } from '../../../src/actors/alerts/send/sender.ts';
+import { sendMessage } from '../../../src/actors/transports/notifications/send-message.ts';
+import { createAuthority, createSelfSigned } from '../../../src/actors/transports/sign-certificates.ts';
+import { parseReceiver } from '../../../src/core/alerts/receivers/parse-receiver.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { startMailServer } from '../../support/mail-server.ts';
+import { notifiedAlert } from '../../support/notified-alert.ts';
 
 const test = suite('alerts by e-mail');
 

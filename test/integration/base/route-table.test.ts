@@ -7,15 +7,15 @@ import type { AddressInfo } from 'node:net';
 import { compress } from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { fillPath } from '../../src/actors/api/http-path.ts';
-import type { Server } from '../../src/actors/api/table/entry.ts';
-import type { Answer, Call, CallArguments, Json } from '../../src/actors/api/table/json.ts';
-import { entryOf, isServedBy, type RouteKey, routeKeys, splitKey } from '../../src/actors/api/table/routes.ts';
-import { schemas } from '../../src/actors/api/table/schemas.ts';
-import { GRAFANA_DASHBOARD } from '../support/grafana-dashboards.ts';
-import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
-import { CLIENT, startScriptedProvider } from '../support/openid-providers.ts';
-import { until } from '../support/until.ts';
+import { fillPath } from '../../../src/actors/base/api/http-path.ts';
+import type { Server } from '../../../src/actors/base/api/table/entry.ts';
+import type { Answer, Call, CallArguments, Json } from '../../../src/actors/base/api/table/json.ts';
+import { entryOf, isServedBy, type RouteKey, routeKeys, splitKey } from '../../../src/actors/base/api/table/routes.ts';
+import { schemas } from '../../../src/actors/base/api/table/schemas.ts';
+import { GRAFANA_DASHBOARD } from '../../support/grafana-dashboards.ts';
+import { type ClusterProcess, startCluster } from '../../support/cluster-process.ts';
+import { CLIENT, startScriptedProvider } from '../../support/openid-providers.ts';
+import { until } from '../../support/until.ts';
 
 const test = suite('the table of routes');
 
@@ -27,7 +27,7 @@ const NOT_CALLED: readonly RouteKey[] = [
   'GET /api/v1/install',
   'GET /download/{processor}',
   'POST /api/v1/login/headers',
-  // It needs an agent with a service that has stopped (test/sim/service-routes.test.ts).
+  // It needs an agent with a service that has stopped (test/sim/features/service-routes.test.ts).
   'POST /api/v1/services/forget',
 ];
 

@@ -7,10 +7,10 @@ import { once } from 'node:events';
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { freePortBase } from '../../scenarios/engine/live/ports.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { until } from '../support/until.ts';
-import { startVedette, type VedetteProcess } from '../support/vedette-process.ts';
+import { freePortBase } from '../../../scenarios/engine/live/ports.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { until } from '../../support/until.ts';
+import { startVedette, type VedetteProcess } from '../../support/vedette-process.ts';
 
 const test = suite('bad disk');
 const WAIT_MS = 40_000;

@@ -11,12 +11,12 @@ import type { AddressInfo, Server } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { freePortBase } from '../../scenarios/engine/live/ports.ts';
-import { startMailServer } from '../support/mail-server.ts';
-import { issue } from '../support/probe-servers.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { until } from '../support/until.ts';
-import { startVedette } from '../support/vedette-process.ts';
+import { freePortBase } from '../../../scenarios/engine/live/ports.ts';
+import { startMailServer } from '../../support/mail-server.ts';
+import { issue } from '../../support/probe-servers.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { until } from '../../support/until.ts';
+import { startVedette } from '../../support/vedette-process.ts';
 
 const test = suite('hanging disk');
 const MINUTE = 60_000;

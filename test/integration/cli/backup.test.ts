@@ -7,12 +7,12 @@ import { join } from 'node:path';
 import { once } from 'node:events';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { freePortBase } from '../../scenarios/engine/live/ports.ts';
-import type { Json } from '../../src/actors/api/table/json.ts';
-import { crc32c } from '../../src/actors/stores/native-functions.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { until } from '../support/until.ts';
-import { startVedette } from '../support/vedette-process.ts';
+import { freePortBase } from '../../../scenarios/engine/live/ports.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import { crc32c } from '../../../src/actors/base/stores/native-functions.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { until } from '../../support/until.ts';
+import { startVedette } from '../../support/vedette-process.ts';
 
 const directory = tempDirectory('backup');
 const at = (name: string) => join(directory, name);

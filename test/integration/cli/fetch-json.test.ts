@@ -4,9 +4,9 @@ import { strict as assert } from 'node:assert';
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { test } from 'uvu';
-import { noCredentials } from '../../src/actors/transports/credentials.ts';
-import { createNodeServer } from '../../src/actors/transports/node-server.ts';
-import { createFetchJson } from '../../src/cli/common/fetch-json.ts';
+import { noCredentials } from '../../../src/actors/transports/credentials.ts';
+import { createNodeServer } from '../../../src/actors/transports/http/node-server.ts';
+import { createFetchJson } from '../../../src/cli/common/fetch-json.ts';
 
 test('the outcome of a change is unknown if the connection breaks, but not if it is refused', async () => {
   const server = createServer((socket) => socket.once('data', () => socket.destroy())).listen(0, '127.0.0.1');

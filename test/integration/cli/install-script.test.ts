@@ -4,9 +4,9 @@ import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { agentFlags } from '../../web/src/pages/hosts/agent-choices.ts';
-import { installScript } from '../../web/src/pages/hosts/install-script.ts';
-import { tempDirectory } from '../support/temp.ts';
+import { agentFlags } from '../../../web/src/pages/hosts/agent-choices.ts';
+import { installScript } from '../../../web/src/pages/hosts/install-script.ts';
+import { tempDirectory } from '../../support/temp.ts';
 
 /** @param curl shell commands that write the file `download`, and print the status. */
 function runScript(curl: string, flags: readonly string[] = []) {

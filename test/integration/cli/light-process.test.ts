@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { tempDirectory } from '../support/temp.ts';
+import { tempDirectory } from '../../support/temp.ts';
 
 /** Runs the program after `code`. */
 function runAfter(code: string, args: readonly string[], home = '.') {
@@ -30,9 +30,9 @@ function sourcesOf(...args: string[]): string {
 test('the list of commands loads none of them, and an agent loads no code of a broker', () => {
   const [help, agent] = [sourcesOf('--help'), sourcesOf('agent', '--help')];
   assert.match(help, 'src/cli/summaries.ts');
-  for (const part of ['cli/hosts.ts', 'cli/broker.ts', 'grpc-js', 'gen/proto']) assert.not.match(help, part);
-  assert.match(agent, 'src/cli/agent.ts');
-  for (const part of ['actors/raft/', 'node_modules/zod/', 're2js', 'lezer']) assert.not.match(agent, part);
+  for (const part of ['cli/ask/hosts.ts', 'cli/run/broker/broker.ts', 'grpc-js', 'gen/proto']) assert.not.match(help, part);
+  assert.match(agent, 'src/cli/run/agent/agent.ts');
+  for (const part of ['actors/cluster/raft/', 'node_modules/zod/', 're2js', 'lezer']) assert.not.match(agent, part);
 });
 
 test('a stack trace names functions and their places in the source code, wherever the program is', () => {

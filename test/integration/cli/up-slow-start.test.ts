@@ -4,9 +4,9 @@
 import { once } from 'node:events';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { startCluster } from '../support/cluster-process.ts';
-import { until } from '../support/until.ts';
-import { startVedette } from '../support/vedette-process.ts';
+import { startCluster } from '../../support/cluster-process.ts';
+import { until } from '../../support/until.ts';
+import { startVedette } from '../../support/vedette-process.ts';
 
 const ONE = ['--brokers', '1', '--shards', '1', '--replicas', '1'];
 const WAIT_MS = 60_000;

@@ -7,11 +7,11 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
-import { freePortBase, holdPort } from '../../scenarios/engine/live/ports.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { until } from '../support/until.ts';
-import { startVedette } from '../support/vedette-process.ts';
+import { type ClusterProcess, startCluster } from '../../support/cluster-process.ts';
+import { freePortBase, holdPort } from '../../../scenarios/engine/live/ports.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { until } from '../../support/until.ts';
+import { startVedette } from '../../support/vedette-process.ts';
 
 const test = suite('up');
 const NAMES = ['broker-1', 'agent', 'fleet', 'dashboard'];

@@ -15,10 +15,10 @@ import {
   samplesOf,
   type Status,
   type Update,
-} from '../../src/client/node.ts';
-import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
-import { until } from '../support/until.ts';
-import { startVedette } from '../support/vedette-process.ts';
+} from '../../../src/client/node.ts';
+import { type ClusterProcess, startCluster } from '../../support/cluster-process.ts';
+import { until } from '../../support/until.ts';
+import { startVedette } from '../../support/vedette-process.ts';
 
 const METRIC = 'system.memory.utilization';
 

@@ -8,11 +8,11 @@ import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import WebSocket from 'ws';
-import { fromOutside, outsideAddress } from '../support/outside.ts';
-import { freePortBase } from '../../scenarios/engine/live/ports.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { until } from '../support/until.ts';
-import { startVedette, type VedetteProcess } from '../support/vedette-process.ts';
+import { fromOutside, outsideAddress } from '../../support/outside.ts';
+import { freePortBase } from '../../../scenarios/engine/live/ports.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { until } from '../../support/until.ts';
+import { startVedette, type VedetteProcess } from '../../support/vedette-process.ts';
 
 const test = suite('access');
 const data = tempDirectory('access');

@@ -4,9 +4,9 @@
 import { filter, firstValueFrom, share } from 'rxjs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { connect } from '../../src/client/node.ts';
-import { startCluster } from '../support/cluster-process.ts';
-import { until } from '../support/until.ts';
+import { connect } from '../../../src/client/node.ts';
+import { startCluster } from '../../support/cluster-process.ts';
+import { until } from '../../support/until.ts';
 
 test("the leader of a host's shard is killed; another takes over, and a subscriber's Top-K goes on", async () => {
   const cluster = await startCluster(['--shards', '1']);

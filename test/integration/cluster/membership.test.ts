@@ -4,12 +4,12 @@
 import { strict as assert } from 'node:assert';
 import { join } from 'node:path';
 import { test } from 'uvu';
-import type { ClusterStatus } from '../../src/actors/api/admin-service.ts';
-import { createMonitorClients } from '../../src/actors/transports/grpc/grpc-client.ts';
-import { freePortBase } from '../../scenarios/engine/live/ports.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { until } from '../support/until.ts';
-import { startVedette as vedette } from '../support/vedette-process.ts';
+import type { ClusterStatus } from '../../../src/actors/base/api/admin-service.ts';
+import { createMonitorClients } from '../../../src/actors/transports/grpc/grpc-client.ts';
+import { freePortBase } from '../../../scenarios/engine/live/ports.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { until } from '../../support/until.ts';
+import { startVedette as vedette } from '../../support/vedette-process.ts';
 
 test('a fourth broker joins, the leader of the control group is removed and reports it, and no row is missing', async () => {
   const base = await freePortBase(12);

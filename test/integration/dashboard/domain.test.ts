@@ -9,12 +9,12 @@ import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { freePortBase } from '../../scenarios/engine/live/ports.ts';
-import { createCertificates } from '../../src/cli/access/certs.ts';
-import { pebbleConfig } from '../support/pebble.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { until } from '../support/until.ts';
-import { startVedette } from '../support/vedette-process.ts';
+import { freePortBase } from '../../../scenarios/engine/live/ports.ts';
+import { createCertificates } from '../../../src/cli/manage/access/certs.ts';
+import { pebbleConfig } from '../../support/pebble.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { until } from '../../support/until.ts';
+import { startVedette } from '../../support/vedette-process.ts';
 
 const WAIT_MS = 60_000;
 const DOMAIN = 'mon.example.com';

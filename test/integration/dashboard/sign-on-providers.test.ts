@@ -2,12 +2,12 @@
 import { createServer } from 'node:https';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { openId } from '../../src/actors/transports/sign-on/openid.ts';
-import type { VedetteError } from '../../src/core/errors.ts';
-import { providerKind, type Provider } from '../../src/core/sign-on/provider.ts';
-import { memberOf, roleOf } from '../../src/core/sign-on/roles.ts';
-import { CLIENT, newKeys, type Script, startScriptedProvider } from '../support/openid-providers.ts';
-import { closedPort, issue, startRaw } from '../support/probe-servers.ts';
+import { openId } from '../../../src/actors/transports/sign-on/openid.ts';
+import type { VedetteError } from '../../../src/core/base/errors.ts';
+import { providerKind, type Provider } from '../../../src/core/features/sign-on/provider.ts';
+import { memberOf, roleOf } from '../../../src/core/features/sign-on/roles.ts';
+import { CLIENT, newKeys, type Script, startScriptedProvider } from '../../support/openid-providers.ts';
+import { closedPort, issue, startRaw } from '../../support/probe-servers.ts';
 
 const redirectUri = 'https://localhost/login/done';
 const roles = { ops: 'operator', all: 'viewer', 'email:Anna@example.test': 'admin', 'domain:example.test': 'viewer' };

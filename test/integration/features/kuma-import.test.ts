@@ -6,11 +6,11 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
-import { freePortBase } from '../../scenarios/engine/live/ports.ts';
-import { KUMA_MONITORS } from '../support/kuma-monitors.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { until } from '../support/until.ts';
-import { startVedette } from '../support/vedette-process.ts';
+import { freePortBase } from '../../../scenarios/engine/live/ports.ts';
+import { KUMA_MONITORS } from '../../support/kuma-monitors.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { until } from '../../support/until.ts';
+import { startVedette } from '../../support/vedette-process.ts';
 
 const directory = tempDirectory('kuma');
 const base = await freePortBase(2);

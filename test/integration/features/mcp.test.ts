@@ -7,12 +7,12 @@ import { Client as OldClient } from '@modelcontextprotocol/sdk/client/index.js';
 import { StreamableHTTPClientTransport as OldTransport } from '@modelcontextprotocol/sdk/client/streamableHttp.js';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { shortAnswer } from '../../src/actors/mcp/short-answer.ts';
-import { limits } from '../../src/core/limits.ts';
-import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
-import { until } from '../support/until.ts';
-import { startVedette, type VedetteProcess } from '../support/vedette-process.ts';
-import { tempDirectory } from '../support/temp.ts';
+import { shortAnswer } from '../../../src/actors/features/mcp/short-answer.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { type ClusterProcess, startCluster } from '../../support/cluster-process.ts';
+import { until } from '../../support/until.ts';
+import { startVedette, type VedetteProcess } from '../../support/vedette-process.ts';
+import { tempDirectory } from '../../support/temp.ts';
 
 const test = suite('MCP');
 const SECRET = 'hunter2-planted';

@@ -6,12 +6,12 @@ import { spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
-import { httpRequest } from '../../src/actors/transports/outgoing/http-client.ts';
-import { createNodeProbe } from '../../src/actors/transports/probes/node-probe.ts';
-import { parseCheck, type ServiceCheck } from '../../src/core/checks/check.ts';
-import { closedPort, issue } from '../support/probe-servers.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { until } from '../support/until.ts';
+import { httpRequest } from '../../../src/actors/transports/outgoing/http-client.ts';
+import { createNodeProbe } from '../../../src/actors/transports/probes/node-probe.ts';
+import { parseCheck, type ServiceCheck } from '../../../src/core/features/checks/check.ts';
+import { closedPort, issue } from '../../support/probe-servers.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { until } from '../../support/until.ts';
 
 const run = (url: string, more = {}) =>
   createNodeProbe()(parseCheck({ url, ...more }) as ServiceCheck, new AbortController().signal);

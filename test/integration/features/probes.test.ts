@@ -4,11 +4,11 @@ import { strict as assert } from 'node:assert';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
-import { createLookUp } from '../../src/actors/transports/outgoing/look-up.ts';
-import { createNodeProbe } from '../../src/actors/transports/probes/node-probe.ts';
-import { isLinkLocal, usableAddresses } from '../../src/core/checks/addresses.ts';
-import { parseCheck, type ServiceCheck } from '../../src/core/checks/check.ts';
-import type { Probe, ProbeResult } from '../../src/core/checks/probe.ts';
+import { createLookUp } from '../../../src/actors/transports/outgoing/look-up.ts';
+import { createNodeProbe } from '../../../src/actors/transports/probes/node-probe.ts';
+import { isLinkLocal, usableAddresses } from '../../../src/core/features/checks/addresses.ts';
+import { parseCheck, type ServiceCheck } from '../../../src/core/features/checks/check.ts';
+import type { Probe, ProbeResult } from '../../../src/core/features/checks/probe.ts';
 import {
   closedPort,
   connections,
@@ -23,9 +23,9 @@ import {
   startSite,
   startTalking,
   type Zone,
-} from '../support/probe-servers.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { until } from '../support/until.ts';
+} from '../../support/probe-servers.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { until } from '../../support/until.ts';
 
 const HERE = { A: ['127.0.0.1'] };
 const LOOPBACK_6 = '1'.padStart(32, '0');

@@ -5,10 +5,10 @@ import { once } from 'node:events';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import WebSocket from 'ws';
-import { createMonitorClients } from '../../src/actors/transports/grpc/grpc-client.ts';
-import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
-import { startVedette } from '../support/vedette-process.ts';
-import { until } from '../support/until.ts';
+import { createMonitorClients } from '../../../src/actors/transports/grpc/grpc-client.ts';
+import { type ClusterProcess, startCluster } from '../../support/cluster-process.ts';
+import { startVedette } from '../../support/vedette-process.ts';
+import { until } from '../../support/until.ts';
 
 const test = suite('aggregates over HTTP');
 const SECONDS = 60;

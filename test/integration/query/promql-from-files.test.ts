@@ -2,7 +2,7 @@
 // PromQL over real files gives the answers of a real Prometheus.
 // needs: prometheus
 // watchdog: 120s
-import { answersFromFiles } from '../prometheus/from-files.ts';
+import { answersFromFiles } from '../../prometheus/from-files.ts';
 
 answersFromFiles({
   hours: 4,

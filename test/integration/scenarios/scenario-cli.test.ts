@@ -8,10 +8,10 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { parseFlags } from '../../src/cli/common/flags.ts';
-import { scenarioCommand } from '../../src/cli/scenario.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { until } from '../support/until.ts';
+import { parseFlags } from '../../../src/cli/common/flags.ts';
+import { scenarioCommand } from '../../../src/cli/scenario.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { until } from '../../support/until.ts';
 
 interface CommandResult {
   readonly code: number;

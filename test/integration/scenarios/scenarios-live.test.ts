@@ -15,15 +15,15 @@ import {
   type OwnServers,
   runOn,
   startServers,
-} from '../../scenarios/engine/live/run-live.ts';
-import type { Scenario } from '../../scenarios/engine/format/scenario.ts';
-import type { Recording } from '../../src/actors/inspector/recording.ts';
-import { loadScenario } from '../../scenarios/engine/run-files.ts';
-import { type Report, reportText } from '../../scenarios/engine/run/report.ts';
-import { openWebhook } from '../../scenarios/engine/live/webhook.ts';
-import { readRuleFiles } from '../../src/cli/alerts/rule-files.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { until } from '../support/until.ts';
+} from '../../../scenarios/engine/live/run-live.ts';
+import type { Scenario } from '../../../scenarios/engine/format/scenario.ts';
+import type { Recording } from '../../../src/actors/base/inspector/recording.ts';
+import { loadScenario } from '../../../scenarios/engine/run-files.ts';
+import { type Report, reportText } from '../../../scenarios/engine/run/report.ts';
+import { openWebhook } from '../../../scenarios/engine/live/webhook.ts';
+import { readRuleFiles } from '../../../src/cli/manage/alerts/rule-files.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { until } from '../../support/until.ts';
 
 /** The same scenario, without the expectations and limits that depend on the speed of the machine. */
 const patient = (scenario: Scenario): Scenario => ({

@@ -3,12 +3,12 @@
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { HOUR_MS } from '../../src/core/units.ts';
-import { catchUp, countParquet, filesBelow, openHistory, PART, START, storeParts } from '../support/filled-history.ts';
-import { writingParquet } from '../support/old-parquet.ts';
-import { FOREVER } from '../support/open-store.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { startVedette } from '../support/vedette-process.ts';
+import { HOUR_MS } from '../../../src/core/base/text/units.ts';
+import { catchUp, countParquet, filesBelow, openHistory, PART, START, storeParts } from '../../support/filled-history.ts';
+import { writingParquet } from '../../support/old-parquet.ts';
+import { FOREVER } from '../../support/open-store.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { startVedette } from '../../support/vedette-process.ts';
 
 const test = suite('vedette export');
 

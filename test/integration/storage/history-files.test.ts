@@ -5,30 +5,30 @@ import { cpSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { constants, getPriority } from 'node:os';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { openDatabase } from '../../src/actors/history/parquet/database.ts';
-import { exactRows } from '../../src/actors/history/parquet/short-values.ts';
-import type { EngineProcess, EngineProcesses } from '../../src/actors/history/engine-client.ts';
+import { openDatabase } from '../../../src/actors/storage/history/parquet/database.ts';
+import { exactRows } from '../../../src/actors/storage/history/parquet/short-values.ts';
+import type { EngineProcess, EngineProcesses } from '../../../src/actors/storage/history/engine/engine-client.ts';
 import {
   type CopiedFile,
   HISTORY_LEVELS,
   type HistoryReduce,
   type HistoryStore,
   type PartCopy,
-} from '../../src/actors/history/history-store.ts';
-import { engineProcesses } from '../../src/actors/transports/engine-processes.ts';
-import { copyDataFile, openDataFiles } from '../../src/cli/backup/data-files.ts';
-import { crc32c } from '../../src/core/crc32c.ts';
-import { parseFunction } from '../../src/core/compute/functions.ts';
-import { merge } from '../../src/core/compute/partial.ts';
-import { describeError } from '../../src/core/errors.ts';
-import { historyFile, parseHistoryFile } from '../../src/core/history/files.ts';
-import type { BrokerId, HostId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { STALE } from '../../src/core/series/sample-record.ts';
-import { finish } from '../../src/core/work.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { damage, damagedIn, mortalDisk, pair } from '../support/history-faults.ts';
-import { writingParquet } from '../support/old-parquet.ts';
+} from '../../../src/actors/storage/history/history-store.ts';
+import { engineProcesses } from '../../../src/actors/transports/host/engine-processes.ts';
+import { copyDataFile, openDataFiles } from '../../../src/cli/manage/backup/data-files.ts';
+import { crc32c } from '../../../src/core/base/crc32c.ts';
+import { parseFunction } from '../../../src/core/data/compute/functions.ts';
+import { merge } from '../../../src/core/data/compute/partial.ts';
+import { describeError } from '../../../src/core/base/errors.ts';
+import { historyFile, parseHistoryFile } from '../../../src/core/data/history/files.ts';
+import type { BrokerId, HostId } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { STALE } from '../../../src/core/data/series/sample-record.ts';
+import { finish } from '../../../src/core/base/work.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { damage, damagedIn, mortalDisk, pair } from '../../support/history-faults.ts';
+import { writingParquet } from '../../support/old-parquet.ts';
 import {
   engineHere,
   FOREVER,
@@ -38,10 +38,10 @@ import {
   shared,
   startEngine,
   type StoreOptions,
-} from '../support/open-store.ts';
-import { hostRows, sampleRecord } from '../support/rows.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { until } from '../support/until.ts';
+} from '../../support/open-store.ts';
+import { hostRows, sampleRecord } from '../../support/rows.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { until } from '../../support/until.ts';
 
 const test = suite('history files');
 const HOUR = 3_600_000;

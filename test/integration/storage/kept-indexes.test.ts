@@ -2,14 +2,14 @@
 // A broker keeps the indexes of blocks, and the labels that it has found in them. No answer may depend on what it has kept.
 import { strict as assert } from 'node:assert';
 import { suite } from 'uvu';
-import type { HistorySeries, HistoryStore } from '../../src/actors/history/history-store.ts';
-import type { HostId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import type { Matcher } from '../../src/core/promql/syntax.ts';
-import { HOUR_MS } from '../../src/core/units.ts';
-import { engineHere, noPause, openStore, samplesIn, selecting } from '../support/open-store.ts';
-import { hostRows, sampleRecord } from '../support/rows.ts';
-import { tempDirectory } from '../support/temp.ts';
+import type { HistorySeries, HistoryStore } from '../../../src/actors/storage/history/history-store.ts';
+import type { HostId } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import type { Matcher } from '../../../src/core/data/promql/syntax.ts';
+import { HOUR_MS } from '../../../src/core/base/text/units.ts';
+import { engineHere, noPause, openStore, samplesIn, selecting } from '../../support/open-store.ts';
+import { hostRows, sampleRecord } from '../../support/rows.ts';
+import { tempDirectory } from '../../support/temp.ts';
 
 const test = suite('kept indexes');
 const START = Date.UTC(2026, 11, 10, 6);

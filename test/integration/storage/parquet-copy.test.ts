@@ -3,17 +3,17 @@
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { blockTools } from '../../src/actors/history/blocks/node-tools.ts';
-import { HISTORY_LEVELS } from '../../src/actors/history/history-store.ts';
-import { convertFile } from '../../src/actors/history/parquet/convert.ts';
-import { openDatabase } from '../../src/actors/history/parquet/database.ts';
-import { marksIn, unpackMarks } from '../../src/actors/history/parquet/marks.ts';
-import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
-import type { BlockTools } from '../../src/core/blocks/format.ts';
-import type { VedetteError } from '../../src/core/errors.ts';
-import { joinRuns } from '../../src/core/history/series-runs.ts';
-import { STALE } from '../../src/core/series/sample-record.ts';
-import { HOUR_MS } from '../../src/core/units.ts';
+import { blockTools } from '../../../src/actors/storage/history/blocks/node-tools.ts';
+import { HISTORY_LEVELS } from '../../../src/actors/storage/history/history-store.ts';
+import { convertFile } from '../../../src/actors/storage/history/parquet/convert.ts';
+import { openDatabase } from '../../../src/actors/storage/history/parquet/database.ts';
+import { marksIn, unpackMarks } from '../../../src/actors/storage/history/parquet/marks.ts';
+import { createNodeDisk } from '../../../src/actors/base/stores/disk/node-disk.ts';
+import type { BlockTools } from '../../../src/core/data/blocks/format.ts';
+import type { VedetteError } from '../../../src/core/base/errors.ts';
+import { joinRuns } from '../../../src/core/data/history/series-runs.ts';
+import { STALE } from '../../../src/core/data/series/sample-record.ts';
+import { HOUR_MS } from '../../../src/core/base/text/units.ts';
 import {
   askParquet,
   catchUp,
@@ -26,12 +26,12 @@ import {
   START,
   storeEntries,
   storeParts,
-} from '../support/filled-history.ts';
-import { mergeParquet, writingParquet } from '../support/old-parquet.ts';
-import { FOREVER } from '../support/open-store.ts';
-import { hostRows, sampleRecord } from '../support/rows.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { until } from '../support/until.ts';
+} from '../../support/filled-history.ts';
+import { mergeParquet, writingParquet } from '../../support/old-parquet.ts';
+import { FOREVER } from '../../support/open-store.ts';
+import { hostRows, sampleRecord } from '../../support/rows.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { until } from '../../support/until.ts';
 
 const test = suite('Parquet and blocks');
 const database = await openDatabase(1, 2e8, tempDirectory('duckdb'));

@@ -3,15 +3,15 @@
 // needs: redis-server
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type RedisDeployment, startRedis } from '../../scenarios/engine/live/redis-server.ts';
-import { watchMemory } from '../../src/actors/redis/memory-watch.ts';
-import type { RedisPool } from '../../src/actors/redis/pool.ts';
-import type { HostId } from '../../src/core/ids.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { hostWrite, promisified } from '../contract/row-store-contract.ts';
-import { openStore } from '../support/redis-stores.ts';
-import { withDocumentedUser } from '../support/redis-user.ts';
-import { until } from '../support/until.ts';
+import { type RedisDeployment, startRedis } from '../../../scenarios/engine/live/redis-server.ts';
+import { watchMemory } from '../../../src/actors/storage/redis/memory-watch.ts';
+import type { RedisPool } from '../../../src/actors/storage/redis/pool.ts';
+import type { HostId } from '../../../src/core/base/ids.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { hostWrite, promisified } from '../../contract/row-store-contract.ts';
+import { openStore } from '../../support/redis-stores.ts';
+import { withDocumentedUser } from '../../support/redis-user.ts';
+import { until } from '../../support/until.ts';
 
 const test = suite('the user and the database of Redis');
 let redis: RedisDeployment;

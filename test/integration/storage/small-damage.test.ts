@@ -4,15 +4,15 @@ import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { HISTORY_LEVELS, type HistoryLevel, type HistoryStore } from '../../src/actors/history/history-store.ts';
-import type { Disk } from '../../src/actors/stores/disk.ts';
-import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
-import { parseFunction } from '../../src/core/compute/functions.ts';
-import { merge } from '../../src/core/compute/partial.ts';
-import type { HostId } from '../../src/core/ids.ts';
-import { STALE } from '../../src/core/series/sample-record.ts';
-import { HOUR_MS } from '../../src/core/units.ts';
-import { finish } from '../../src/core/work.ts';
+import { HISTORY_LEVELS, type HistoryLevel, type HistoryStore } from '../../../src/actors/storage/history/history-store.ts';
+import type { Disk } from '../../../src/actors/base/stores/disk/disk.ts';
+import { createNodeDisk } from '../../../src/actors/base/stores/disk/node-disk.ts';
+import { parseFunction } from '../../../src/core/data/compute/functions.ts';
+import { merge } from '../../../src/core/data/compute/partial.ts';
+import type { HostId } from '../../../src/core/base/ids.ts';
+import { STALE } from '../../../src/core/data/series/sample-record.ts';
+import { HOUR_MS } from '../../../src/core/base/text/units.ts';
+import { finish } from '../../../src/core/base/work.ts';
 import {
   catchUp,
   filesBelow,
@@ -22,13 +22,13 @@ import {
   START,
   storeEntries,
   storeParts,
-} from '../support/filled-history.ts';
-import { damagedIn, mortalDisk, pair } from '../support/history-faults.ts';
-import { writingParquet } from '../support/old-parquet.ts';
-import { FOREVER, noPause, samplesIn } from '../support/open-store.ts';
-import { hostRows, sampleRecord } from '../support/rows.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { until } from '../support/until.ts';
+} from '../../support/filled-history.ts';
+import { damagedIn, mortalDisk, pair } from '../../support/history-faults.ts';
+import { writingParquet } from '../../support/old-parquet.ts';
+import { FOREVER, noPause, samplesIn } from '../../support/open-store.ts';
+import { hostRows, sampleRecord } from '../../support/rows.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { until } from '../../support/until.ts';
 
 const test = suite('small damage');
 const RANGE = { startMs: START, endMs: START + 2 * HOUR_MS };

@@ -3,8 +3,8 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { STALE } from '../../src/core/series/sample-record.ts';
-import { HOUR_MS } from '../../src/core/units.ts';
+import { STALE } from '../../../src/core/data/series/sample-record.ts';
+import { HOUR_MS } from '../../../src/core/base/text/units.ts';
 import {
   catchUp,
   filesBelow,
@@ -14,12 +14,12 @@ import {
   START,
   storeEntries,
   storeParts,
-} from '../support/filled-history.ts';
-import { writingParquet } from '../support/old-parquet.ts';
-import { FOREVER } from '../support/open-store.ts';
-import { hostRows, sampleRecord } from '../support/rows.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { startVedette } from '../support/vedette-process.ts';
+} from '../../support/filled-history.ts';
+import { writingParquet } from '../../support/old-parquet.ts';
+import { FOREVER } from '../../support/open-store.ts';
+import { hostRows, sampleRecord } from '../../support/rows.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { startVedette } from '../../support/vedette-process.ts';
 
 const test = suite('vedette sql');
 

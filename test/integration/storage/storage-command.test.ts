@@ -4,11 +4,11 @@
 // watchdog: 150s
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Difference } from '../../src/actors/redis/compare.ts';
-import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
-import { type RedisServer, startRedis } from '../../scenarios/engine/live/redis-server.ts';
-import { until } from '../support/until.ts';
-import { startVedette } from '../support/vedette-process.ts';
+import type { Difference } from '../../../src/actors/storage/redis/compare.ts';
+import { type ClusterProcess, startCluster } from '../../support/cluster-process.ts';
+import { type RedisServer, startRedis } from '../../../scenarios/engine/live/redis-server.ts';
+import { until } from '../../support/until.ts';
+import { startVedette } from '../../support/vedette-process.ts';
 
 interface Context {
   readonly cluster: ClusterProcess;

@@ -7,7 +7,7 @@ import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { tempDirectory } from '../support/temp.ts';
+import { tempDirectory } from '../../support/temp.ts';
 
 const directory = tempDirectory('package');
 const home = join(directory, 'node_modules/vedette');
@@ -73,7 +73,7 @@ test('the client alone has less than 1 MB, needs only RxJS and ws, and has the s
   const program = `
     import { connect, type Json } from 'vedette-client';
     import type { Json as Whole } from 'vedette/client';
-    import type { SchemaName } from 'vedette/dist/src/actors/api/table/json.js';
+    import type { SchemaName } from 'vedette/dist/src/actors/base/api/table/json.js';
     declare const different: { [N in SchemaName]: [Json<N>, Whole<N>] extends [Whole<N>, Json<N>] ? never : N }[SchemaName];
     // These have any or unknown in zod's declarations.
     export const moreExact: 'Box' | 'Chart' | 'DrawnChart' | 'NewConfig' = different;

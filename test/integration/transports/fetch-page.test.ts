@@ -5,7 +5,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { gzipSync } from 'node:zlib';
 import { suite } from 'uvu';
-import { fetchPage } from '../../src/actors/transports/fetch-page.ts';
+import { fetchPage } from '../../../src/actors/transports/fetch-page.ts';
 
 const test = suite<{ servers: Server[]; url: string; other: string }>('pages of services');
 

@@ -7,14 +7,14 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { firstValueFrom } from 'rxjs';
 import WebSocket from 'ws';
-import { createGrpcPeers } from '../../src/actors/transports/grpc/grpc-peers.ts';
-import { type HttpServer, startHttpServer } from '../../src/actors/transports/http-server.ts';
-import type { BrowserConnection } from '../../src/actors/dashboard/browser-connection.ts';
-import { startWsServer, type WsServer } from '../../src/actors/transports/ws-server.ts';
-import type { BrokerId, GroupId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import type { RaftEnvelope } from '../../src/streams/envelope.ts';
-import { until } from '../support/until.ts';
+import { createGrpcPeers } from '../../../src/actors/transports/grpc/grpc-peers.ts';
+import { type HttpServer, startHttpServer } from '../../../src/actors/transports/http/http-server.ts';
+import type { BrowserConnection } from '../../../src/actors/dashboard/live/browser-connection.ts';
+import { startWsServer, type WsServer } from '../../../src/actors/transports/http/ws-server.ts';
+import type { BrokerId, GroupId } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import type { RaftEnvelope } from '../../../src/streams/envelope.ts';
+import { until } from '../../support/until.ts';
 
 const test = suite<{ http: HttpServer; sockets: WsServer }>('hostile clients');
 

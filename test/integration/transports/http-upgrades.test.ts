@@ -6,10 +6,10 @@ import { connect } from 'node:net';
 import { json, text } from 'node:stream/consumers';
 import { connect as connectTls } from 'node:tls';
 import { suite } from 'uvu';
-import type { Route } from '../../src/actors/api/http-route.ts';
-import type { Certificates } from '../../src/actors/transports/certificates.ts';
-import { type HttpServer, startHttpServer } from '../../src/actors/transports/http-server.ts';
-import { issue } from '../support/probe-servers.ts';
+import type { Route } from '../../../src/actors/base/api/http-route.ts';
+import type { Certificates } from '../../../src/actors/transports/certificates.ts';
+import { type HttpServer, startHttpServer } from '../../../src/actors/transports/http/http-server.ts';
+import { issue } from '../../support/probe-servers.ts';
 
 const test = suite('upgrades and long requests');
 

@@ -4,12 +4,12 @@ import { strict as assert } from 'node:assert';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { test } from 'uvu';
-import { checkBody } from '../../src/actors/api/check-body.ts';
-import { ownPath } from '../../src/actors/dashboard/login-routes.ts';
-import { startHttpServer } from '../../src/actors/transports/http-server.ts';
-import { redirectOf } from '../../src/actors/transports/outgoing/url-parts.ts';
-import { receiverKind } from '../../src/core/alerts/kinds.ts';
-import { checkKind } from '../../src/core/checks/stored-check.ts';
+import { checkBody } from '../../../src/actors/base/api/check-body.ts';
+import { ownPath } from '../../../src/actors/dashboard/login-routes.ts';
+import { startHttpServer } from '../../../src/actors/transports/http/http-server.ts';
+import { redirectOf } from '../../../src/actors/transports/outgoing/url-parts.ts';
+import { receiverKind } from '../../../src/core/alerts/kinds.ts';
+import { checkKind } from '../../../src/core/features/checks/stored-check.ts';
 
 const DROPPED = '%C2%AD'.repeat(1_000);
 const CHINESE = encodeURIComponent(

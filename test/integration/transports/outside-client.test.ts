@@ -6,9 +6,9 @@ import { credentials, loadPackageDefinition, Metadata, type ServiceError, status
 import { loadSync } from '@grpc/proto-loader';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { freePortBase } from '../../scenarios/engine/live/ports.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { until } from '../support/until.ts';
+import { freePortBase } from '../../../scenarios/engine/live/ports.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { until } from '../../support/until.ts';
 
 type Call = (...args: unknown[]) => unknown;
 type Message = Record<string, unknown>;

@@ -12,14 +12,14 @@ import { text } from 'node:stream/consumers';
 import { createServer } from 'node:tls';
 import { promisify } from 'node:util';
 import { suite } from 'uvu';
-import { fetchPage } from '../../src/actors/transports/fetch-page.ts';
-import { sendMessage } from '../../src/actors/transports/notifications/send-message.ts';
-import { createNodeProbe } from '../../src/actors/transports/probes/node-probe.ts';
-import { openRemoteWriteTarget } from '../../src/actors/transports/remote-write-target.ts';
-import { parseReceiver } from '../../src/core/alerts/receiver.ts';
-import { parseCheck, type ServiceCheck } from '../../src/core/checks/check.ts';
-import { type Issued, issue, startSecureSite } from '../support/probe-servers.ts';
-import { tempDirectory } from '../support/temp.ts';
+import { fetchPage } from '../../../src/actors/transports/fetch-page.ts';
+import { sendMessage } from '../../../src/actors/transports/notifications/send-message.ts';
+import { createNodeProbe } from '../../../src/actors/transports/probes/node-probe.ts';
+import { openRemoteWriteTarget } from '../../../src/actors/transports/remote-write-target.ts';
+import { parseReceiver } from '../../../src/core/alerts/receivers/parse-receiver.ts';
+import { parseCheck, type ServiceCheck } from '../../../src/core/features/checks/check.ts';
+import { type Issued, issue, startSecureSite } from '../../support/probe-servers.ts';
+import { tempDirectory } from '../../support/temp.ts';
 
 const test = suite('whom vedette trusts');
 

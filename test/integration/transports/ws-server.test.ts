@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import { firstValueFrom } from 'rxjs';
 import { test } from 'uvu';
 import WebSocket from 'ws';
-import { startHttpServer } from '../../src/actors/transports/http-server.ts';
-import { startWsServer } from '../../src/actors/transports/ws-server.ts';
-import { until } from '../support/until.ts';
+import { startHttpServer } from '../../../src/actors/transports/http/http-server.ts';
+import { startWsServer } from '../../../src/actors/transports/http/ws-server.ts';
+import { until } from '../../support/until.ts';
 
 test('messages of every size arrive complete and in order, and then the reason for closing', async () => {
   const http = await startHttpServer({ address: '127.0.0.1:0', routes: [] });

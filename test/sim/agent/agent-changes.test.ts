@@ -3,17 +3,17 @@
 import { map } from 'rxjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import { openSchemaTable } from '../../src/actors/agent/schema-table.ts';
-import { openQueue } from '../../src/actors/stores/queue.ts';
-import { crc32c } from '../../src/core/crc32c.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { series } from '../support/fake-shard.ts';
-import { allReady, answerOf, startAgent, startSubscriber } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import { createMemoryDisk } from '../../../scenarios/engine/world/memory-disk.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import { openSchemaTable } from '../../../src/actors/agent/schema-table.ts';
+import { openQueue } from '../../../src/actors/base/stores/queue/queue.ts';
+import { crc32c } from '../../../src/core/base/crc32c.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { series } from '../../support/fake-shard.ts';
+import { allReady, answerOf, startAgent, startSubscriber } from '../../support/scenes.ts';
 
 const test = suite('agent changes');
 const STEADY = Array.from({ length: 60 }, (_, at) => series('steady.value', { number: String(at) }));

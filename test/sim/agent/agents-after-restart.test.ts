@@ -3,8 +3,8 @@
 // Only a broker's clock is paused here, because no keepalive ends a connection that still waits for its handshake.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { listHosts, startAgent, started } from '../support/scenes.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { listHosts, startAgent, started } from '../../support/scenes.ts';
 
 /** All brokers were down for five seconds, and have just started. */
 async function afterRestart() {

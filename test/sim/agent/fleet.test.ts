@@ -3,14 +3,14 @@
 // Synthetic hosts, as a cluster sees them.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createFleet, type Fleet } from '../../src/actors/fleet/fleet.ts';
-import { createRoster } from '../../src/actors/fleet/roster.ts';
-import { createHostModel } from '../../src/actors/fleet/synthetic-host.ts';
-import type { AgentId } from '../../src/core/ids.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import { answerOf, listHosts, readRows, started } from '../support/scenes.ts';
+import { createFleet, type Fleet } from '../../../src/actors/agent/fleet/fleet.ts';
+import { createRoster } from '../../../src/actors/agent/fleet/roster.ts';
+import { createHostModel } from '../../../src/actors/agent/fleet/synthetic-host.ts';
+import type { AgentId } from '../../../src/core/base/ids.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import { answerOf, listHosts, readRows, started } from '../../support/scenes.ts';
 
 const test = suite('fleet');
 

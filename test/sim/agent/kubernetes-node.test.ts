@@ -2,12 +2,12 @@
 // Agents with --kubernetes-node, an API server in memory, and whole brokers, on virtual time.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import { watchOwnNode } from '../../src/actors/agent/kubernetes/own-node.ts';
-import { memoryConfigFiles } from '../support/config-files.ts';
-import { door, firing, write } from '../support/exporters.ts';
-import { accountFiles, createMockApiServer, POD_ENVIRONMENT } from '../support/mock-api-server.ts';
-import { listHosts, startAgent, started } from '../support/scenes.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import { watchOwnNode } from '../../../src/actors/agent/watch/kubernetes/own-node.ts';
+import { memoryConfigFiles } from '../../support/config-files.ts';
+import { door, firing, write } from '../../support/exporters.ts';
+import { accountFiles, createMockApiServer, POD_ENVIRONMENT } from '../../support/mock-api-server.ts';
+import { listHosts, startAgent, started } from '../../support/scenes.ts';
 
 const node = (name: string, spec = {}, metadata = {}) => ({ metadata: { name, ...metadata }, spec });
 const pod = (nodeName: string, name: string, metadata = {}, phase = 'Running') => ({

@@ -2,16 +2,16 @@
 // Hosts whose list of programs changes with every row, as a cluster sees them.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import type { Collector } from '../../src/actors/agent/collector.ts';
-import { addPrograms } from '../../src/actors/agent/host-readings.ts';
-import { createSampleBuilder } from '../../src/actors/agent/sample-builder.ts';
-import type { Json } from '../../src/actors/api/table/json.ts';
-import { programRoutes } from '../../src/actors/queries/program-routes.ts';
-import { programLines } from '../../src/cli/top-programs.ts';
-import { changeSentence } from '../../src/core/explain/sentences.ts';
-import { OTHER, PROGRAM_CPU, PROGRAM_MEMORY, programLabels, UNIT_NAME } from '../../src/core/programs/program.ts';
-import { allReady, answerOf, readRows, startAgent, started, stopSettled } from '../support/scenes.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import type { Collector } from '../../../src/actors/agent/collector.ts';
+import { addPrograms } from '../../../src/actors/agent/host-readings.ts';
+import { createSampleBuilder } from '../../../src/actors/agent/sample-builder.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import { programRoutes } from '../../../src/actors/query/queries/program-routes.ts';
+import { programLines } from '../../../src/cli/ask/top-programs.ts';
+import { changeSentence } from '../../../src/core/features/explain/sentences.ts';
+import { OTHER, PROGRAM_CPU, PROGRAM_MEMORY, programLabels, UNIT_NAME } from '../../../src/core/data/model/program.ts';
+import { allReady, answerOf, readRows, startAgent, started, stopSettled } from '../../support/scenes.ts';
 
 const test = suite('programs in a cluster');
 

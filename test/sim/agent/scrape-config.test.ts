@@ -2,21 +2,21 @@
 // An agent that follows a prometheus.yml, and whole brokers, on virtual time. test/prometheus/scraping.test.ts compares its labels with Prometheus.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import { watchConfig } from '../../src/actors/agent/scrape/config-targets.ts';
-import { type Scraper, type ScraperPorts, startScraper } from '../../src/actors/agent/scrape/scraper.ts';
-import { openQueue } from '../../src/actors/stores/queue.ts';
-import { present } from '../../src/core/assert.ts';
-import { crc32c } from '../../src/core/crc32c.ts';
-import { VedetteError } from '../../src/core/errors.ts';
-import type { AgentId, HostId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { sleep } from '../../src/streams/sleep.ts';
-import { memoryConfigFiles } from '../support/config-files.ts';
-import { allReady, answerOf, listHosts, readRows, startAgent, started } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import { createMemoryDisk } from '../../../scenarios/engine/world/memory-disk.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import { watchConfig } from '../../../src/actors/agent/watch/scrape/config-targets.ts';
+import { type Scraper, type ScraperPorts, startScraper } from '../../../src/actors/agent/watch/scrape/scraper.ts';
+import { openQueue } from '../../../src/actors/base/stores/queue/queue.ts';
+import { present } from '../../../src/core/base/assert.ts';
+import { crc32c } from '../../../src/core/base/crc32c.ts';
+import { VedetteError } from '../../../src/core/base/errors.ts';
+import type { AgentId, HostId } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { sleep } from '../../../src/streams/time/sleep.ts';
+import { memoryConfigFiles } from '../../support/config-files.ts';
+import { allReady, answerOf, listHosts, readRows, startAgent, started } from '../../support/scenes.ts';
 
 const FILE = '/etc/prometheus.yml';
 const job = (rest: string, name = 'shop') => `  - { job_name: ${name}, ${rest} }\n`;

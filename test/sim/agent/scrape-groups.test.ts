@@ -2,22 +2,22 @@
 // Agents that list their targets and share them, and whole brokers, on virtual time. scenarios/scraper-dies.yaml adds their samples.
 import { strict as assert } from 'node:assert';
 import { suite } from 'uvu';
-import { startGroupScraper } from '../../scenarios/engine/run/scraped.ts';
-import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import { type Sharing, type TargetSyncPorts, withTargetSync } from '../../src/actors/agent/scrape/target-sync.ts';
-import type { Json } from '../../src/actors/api/table/json.ts';
-import { openQueue } from '../../src/actors/stores/queue.ts';
-import { crc32c } from '../../src/core/crc32c.ts';
-import { unavailable, VedetteError } from '../../src/core/errors.ts';
-import type { AgentId, BrokerId, HostId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { vedette } from '../../src/core/proto.ts';
-import type { DroppedTarget, TargetState } from '../../src/core/scrape-targets/target-state.ts';
-import { createClockView } from '../../src/streams/clock-view.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { sleep } from '../../src/streams/sleep.ts';
-import { answerOf, started } from '../support/scenes.ts';
+import { startGroupScraper } from '../../../scenarios/engine/run/scraped.ts';
+import { createMemoryDisk } from '../../../scenarios/engine/world/memory-disk.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import { type Sharing, type TargetSyncPorts, withTargetSync } from '../../../src/actors/agent/watch/scrape/target-sync.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import { openQueue } from '../../../src/actors/base/stores/queue/queue.ts';
+import { crc32c } from '../../../src/core/base/crc32c.ts';
+import { unavailable, VedetteError } from '../../../src/core/base/errors.ts';
+import type { AgentId, BrokerId, HostId } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import type { DroppedTarget, TargetState } from '../../../src/core/host/scrape-targets/target-state.ts';
+import { createClockView } from '../../../src/streams/time/clock-view.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { sleep } from '../../../src/streams/time/sleep.ts';
+import { answerOf, started } from '../../support/scenes.ts';
 
 const test = suite('groups of scrapers');
 

@@ -2,21 +2,21 @@
 // The messages about scripts and disks. An agent and a whole broker run on virtual time.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
-import type { ScrapedTarget } from '../../src/actors/agent/scrape/running-target.ts';
-import { type OwnPage, type ScraperPorts, startScraper } from '../../src/actors/agent/scrape/scraper.ts';
-import { startScripts } from '../../src/actors/agent/scripts/run-scripts.ts';
-import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
-import { openQueue } from '../../src/actors/stores/queue.ts';
-import { present } from '../../src/core/assert.ts';
-import { crc32c } from '../../src/core/crc32c.ts';
-import type { AgentId, HostId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { parseScripts } from '../../src/core/scripts/script-file.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { ataDisk, fakeDisks, withPending, withReplaced } from '../support/fake-disks.ts';
-import { allReady, answerOf, startAgent } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import { createMemoryDisk } from '../../../scenarios/engine/world/memory-disk.ts';
+import type { ScrapedTarget } from '../../../src/actors/agent/watch/scrape/running-target.ts';
+import { type OwnPage, type ScraperPorts, startScraper } from '../../../src/actors/agent/watch/scrape/scraper.ts';
+import { startScripts } from '../../../src/actors/agent/watch/scripts/run-scripts.ts';
+import type { SendMessage } from '../../../src/actors/alerts/send/send-message.ts';
+import { openQueue } from '../../../src/actors/base/stores/queue/queue.ts';
+import { present } from '../../../src/core/base/assert.ts';
+import { crc32c } from '../../../src/core/base/crc32c.ts';
+import type { AgentId, HostId } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { parseScripts } from '../../../src/core/host/scripts/script-file.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { ataDisk, fakeDisks, withPending, withReplaced } from '../../support/fake-disks.ts';
+import { allReady, answerOf, startAgent } from '../../support/scenes.ts';
 
 const test = suite('scripts and disks');
 const MINUTE = 60_000;

@@ -2,14 +2,14 @@
 // What the alerts about units and services take from the agent beside their own series: a broker and an agent on virtual time.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
-import type { ControlState } from '../../src/core/control/control-state.ts';
-import { FEATURES } from '../../src/core/control/features.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { parseSelector, sortedLabels } from '../../src/core/names.ts';
-import type { HostService } from '../../src/core/services/host-service.ts';
-import { allReady, answerOf, startAgent } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { SendMessage } from '../../../src/actors/alerts/send/send-message.ts';
+import type { ControlState } from '../../../src/core/features/control/control-state.ts';
+import { FEATURES } from '../../../src/core/features/control/features.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { parseSelector, sortedLabels } from '../../../src/core/data/model/names.ts';
+import type { HostService } from '../../../src/core/data/model/host-service.ts';
+import { allReady, answerOf, startAgent } from '../../support/scenes.ts';
 
 /** @param values by selector. Tests change them. */
 async function watched(values: Record<string, number>, services: readonly HostService[] = []) {

@@ -3,10 +3,10 @@
 // When the integrations of an alertmanager.yml get their messages. A complete broker runs on virtual time.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { MINUTE_MS } from '../../src/core/units.ts';
-import { managedBroker } from '../support/managed-broker.ts';
-import { startAgent } from '../support/scenes.ts';
-import type { Payload } from '../../src/core/alerts/receivers/kind.ts';
+import { MINUTE_MS } from '../../../src/core/base/text/units.ts';
+import { managedBroker } from '../../support/managed-broker.ts';
+import { startAgent } from '../../support/scenes.ts';
+import type { Payload } from '../../../src/core/alerts/receivers/kind.ts';
 
 const test = suite('alertmanager.yml in a broker');
 

@@ -3,9 +3,9 @@
 // An alert ends only with evidence that its problem has ended, and only observed time counts toward `for`.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { SeriesDefinition } from '../../src/core/frame.ts';
-import { startAgent } from '../support/scenes.ts';
-import { scrapedBroker, startScrapingAgent } from '../support/scraped-broker.ts';
+import type { SeriesDefinition } from '../../../src/core/data/model/frame.ts';
+import { startAgent } from '../../support/scenes.ts';
+import { scrapedBroker, startScrapingAgent } from '../../support/scraped-broker.ts';
 
 const test = suite('alerts in outages');
 const MINUTE = 60_000;

@@ -4,12 +4,12 @@
 import { rejects } from 'node:assert/strict';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { allReady, answerOf, startAgent, startSubscriber } from '../support/scenes.ts';
-import { scrapedBroker } from '../support/scraped-broker.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { SendMessage } from '../../../src/actors/alerts/send/send-message.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { allReady, answerOf, startAgent, startSubscriber } from '../../support/scenes.ts';
+import { scrapedBroker } from '../../support/scraped-broker.ts';
 
 const test = suite('alerts for a team');
 

@@ -4,15 +4,15 @@
 import { rejects } from 'node:assert/strict';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
-import { testedText } from '../../src/core/alerts/tested-text.ts';
-import type { BrokerId, HostId } from '../../src/core/ids.ts';
-import { shardOf } from '../../src/core/placement.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { ageText, DAY_MS } from '../../src/core/units.ts';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { WorldOptions } from '../../scenarios/engine/world/world.ts';
-import { allReady, answerOf, startAgent, startSubscriber } from '../support/scenes.ts';
+import type { SendMessage } from '../../../src/actors/alerts/send/send-message.ts';
+import { testedText } from '../../../src/core/alerts/rules/tested-text.ts';
+import type { BrokerId, HostId } from '../../../src/core/base/ids.ts';
+import { shardOf } from '../../../src/core/data/cluster/placement.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { ageText, DAY_MS } from '../../../src/core/base/text/units.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { WorldOptions } from '../../../scenarios/engine/world/world.ts';
+import { allReady, answerOf, startAgent, startSubscriber } from '../../support/scenes.ts';
 
 const test = suite('alerts');
 const ALONE = { brokers: 1, shards: 1, replicas: 1 };

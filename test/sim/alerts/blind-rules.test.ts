@@ -2,7 +2,7 @@
 // A rule that has lost a metric says so. A metric that is meant to come and go raises nothing.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { scrapedBroker } from '../support/scraped-broker.ts';
+import { scrapedBroker } from '../../support/scraped-broker.ts';
 
 const test = suite('blind rules');
 const MINUTE = 60_000;

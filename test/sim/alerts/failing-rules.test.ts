@@ -2,18 +2,18 @@
 // A rule that cannot be evaluated says so at every broker, and somebody is told.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createReadings } from '../../src/actors/alerts/readings.ts';
-import type { Json } from '../../src/actors/api/table/json.ts';
-import { readRuleObject } from '../../src/actors/provisioning/cluster-rules.ts';
-import { builtInRules } from '../../src/core/alerts/built-in.ts';
-import { present } from '../../src/core/assert.ts';
-import { createControlState } from '../../src/core/control/control-state.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { FOLLOWER_HOST, sourceOf } from '../../src/core/kubernetes/rule-source.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { joinProblems } from '../../src/core/scrape-targets/problem-lines.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { answerOf, started } from '../support/scenes.ts';
+import { createReadings } from '../../../src/actors/alerts/read/readings.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import { readRuleObject } from '../../../src/actors/features/provisioning/cluster-rules.ts';
+import { builtInRules } from '../../../src/core/alerts/rules/built-in.ts';
+import { present } from '../../../src/core/base/assert.ts';
+import { createControlState } from '../../../src/core/features/control/control-state.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { FOLLOWER_HOST, sourceOf } from '../../../src/core/host/kubernetes/rule-source.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { joinProblems } from '../../../src/core/host/scrape-targets/problem-lines.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { answerOf, started } from '../../support/scenes.ts';
 
 const test = suite('failing rules');
 

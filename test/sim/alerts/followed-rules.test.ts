@@ -1,19 +1,19 @@
 // Rules that follow a source: the PrometheusRules of a cluster, and the rule files of a Compose stack.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import type { Caller } from '../../src/actors/api/caller.ts';
-import { isReply } from '../../src/actors/api/http-route.ts';
-import { brokerRoutes } from '../../src/actors/broker/broker-routes.ts';
-import { documentRoutes, type Listed } from '../../src/actors/control/document-routes.ts';
-import { applyRuleObjects, readRuleObject } from '../../src/actors/provisioning/cluster-rules.ts';
-import { readSection } from '../../src/actors/provisioning/plan-changes.ts';
-import { alertParts } from '../../src/actors/provisioning/stack/follow-alerts.ts';
-import type { Stack } from '../../src/actors/provisioning/stack/follow.ts';
-import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
-import type { AskBrokers } from '../../src/cli/common/ask-brokers.ts';
-import { recordingRuleKind } from '../../src/core/promql/recording-rule.ts';
-import { memoryConfigFiles } from '../support/config-files.ts';
-import { answerOf, started } from '../support/scenes.ts';
+import type { Caller } from '../../../src/actors/base/api/caller.ts';
+import { isReply } from '../../../src/actors/base/api/http-route.ts';
+import { brokerRoutes } from '../../../src/actors/broker/broker-routes.ts';
+import { documentRoutes, type Listed } from '../../../src/actors/cluster/control/document-routes.ts';
+import { applyRuleObjects, readRuleObject } from '../../../src/actors/features/provisioning/cluster-rules.ts';
+import { readSection } from '../../../src/actors/features/provisioning/plan-changes.ts';
+import { alertParts } from '../../../src/actors/features/provisioning/stack/follow-alerts.ts';
+import type { Stack } from '../../../src/actors/features/provisioning/stack/follow.ts';
+import { parseRuleFile } from '../../../src/cli/manage/alerts/rule-file.ts';
+import type { AskBrokers } from '../../../src/cli/common/ask-brokers.ts';
+import { recordingRuleKind } from '../../../src/core/alerts/rules/recording-rule.ts';
+import { memoryConfigFiles } from '../../support/config-files.ts';
+import { answerOf, started } from '../../support/scenes.ts';
 
 const RULE = '/api/v1/alerts/rules/{name}';
 const RECORDING = '/api/v1/recording-rules/{name}';

@@ -2,22 +2,22 @@
 // The journal's lines in alerts: whole brokers and agents on virtual time, with a journal in memory.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { World, WorldOptions } from '../../scenarios/engine/world/world.ts';
-import { startLastWords } from '../../src/actors/agent/last-words.ts';
-import { watchLogFailures } from '../../src/actors/agent/log-failures/watch-log-failures.ts';
-import { NotSent } from '../../src/actors/alerts/send-message.ts';
-import { type Caller, localCaller } from '../../src/actors/api/caller.ts';
-import type { BrokerPool } from '../../src/actors/dashboard/broker-pool.ts';
-import { clusterRoutes } from '../../src/actors/dashboard/cluster-routes.ts';
-import { describeError } from '../../src/core/errors.ts';
-import type { BrokerId, HostId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { createFailureCounter } from '../../src/core/log-failures/failure-counter.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { own } from '../support/changing-host.ts';
-import { allReady, answerOf, startAgent } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { World, WorldOptions } from '../../../scenarios/engine/world/world.ts';
+import { startLastWords } from '../../../src/actors/agent/watch/last-words.ts';
+import { watchLogFailures } from '../../../src/actors/agent/watch/log-failures/watch-log-failures.ts';
+import { NotSent } from '../../../src/actors/alerts/send/send-message.ts';
+import { type Caller, localCaller } from '../../../src/actors/base/api/caller.ts';
+import type { BrokerPool } from '../../../src/actors/dashboard/brokers/broker-pool.ts';
+import { clusterRoutes } from '../../../src/actors/dashboard/cluster-routes.ts';
+import { describeError } from '../../../src/core/base/errors.ts';
+import type { BrokerId, HostId } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { createFailureCounter } from '../../../src/core/host/log-failures/failure-counter.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { own } from '../../support/changing-host.ts';
+import { allReady, answerOf, startAgent } from '../../support/scenes.ts';
 
 const test = suite('log lines');
 const FIRST = 'broker-1' as BrokerId;

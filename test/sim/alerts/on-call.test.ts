@@ -3,12 +3,12 @@
 import { rejects } from 'node:assert/strict';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
-import type { Json } from '../../src/actors/api/table/json.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { HOUR_MS, MINUTE_MS } from '../../src/core/units.ts';
-import { allReady, answerOf, startAgent } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { SendMessage } from '../../../src/actors/alerts/send/send-message.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { HOUR_MS, MINUTE_MS } from '../../../src/core/base/text/units.ts';
+import { allReady, answerOf, startAgent } from '../../support/scenes.ts';
 
 const test = suite('on call');
 

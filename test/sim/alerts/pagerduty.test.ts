@@ -2,10 +2,10 @@
 // level: full
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import { NotSent, type SendMessage } from '../../src/actors/alerts/send-message.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { allReady, answerOf } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import { NotSent, type SendMessage } from '../../../src/actors/alerts/send/send-message.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { allReady, answerOf } from '../../support/scenes.ts';
 
 const test = suite('PagerDuty');
 

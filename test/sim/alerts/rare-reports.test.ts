@@ -3,8 +3,8 @@
 // The silence of jobs, targets and hosts is judged by the rhythm that they have.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { listHosts } from '../support/scenes.ts';
-import { scrapedBroker, startScrapingAgent } from '../support/scraped-broker.ts';
+import { listHosts } from '../../support/scenes.ts';
+import { scrapedBroker, startScrapingAgent } from '../../support/scraped-broker.ts';
 
 const test = suite('rare reports');
 const MINUTE = 60_000;

@@ -2,14 +2,14 @@
 // Alerts name the disk that fails, and a second disk is never kept quiet. A complete broker runs on virtual time.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
-import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
-import { parseStoredRule } from '../../src/core/alerts/rule.ts';
-import { createSchedule } from '../../src/core/alerts/schedule.ts';
-import type { SeriesDefinition } from '../../src/core/frame.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { allReady, answerOf, startAgent } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import { parseRuleFile } from '../../../src/cli/manage/alerts/rule-file.ts';
+import type { SendMessage } from '../../../src/actors/alerts/send/send-message.ts';
+import { parseStoredRule } from '../../../src/core/alerts/rules/rule.ts';
+import { createSchedule } from '../../../src/core/alerts/judge/schedule.ts';
+import type { SeriesDefinition } from '../../../src/core/data/model/frame.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { allReady, answerOf, startAgent } from '../../support/scenes.ts';
 
 const test = suite('alerts about series');
 const MOUNT = 'system.filesystem.mountpoint';

@@ -3,15 +3,15 @@
 // The built-in alerts about PostgreSQL, MySQL, Redis and nginx: a whole broker on virtual time, and a Prometheus that sends the series of exporters.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import { NotSent, type SendMessage } from '../../src/actors/alerts/send-message.ts';
-import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
-import { BUILT_IN } from '../../src/core/alerts/built-in.ts';
-import { FEATURES, REQUIRED_FEATURES } from '../../src/core/control/features.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { parseSelector } from '../../src/core/names.ts';
-import { STALE, writeBody } from '../support/exporters.ts';
-import { allReady, answerOf } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import { NotSent, type SendMessage } from '../../../src/actors/alerts/send/send-message.ts';
+import { parseRuleFile } from '../../../src/cli/manage/alerts/rule-file.ts';
+import { BUILT_IN } from '../../../src/core/alerts/rules/built-in.ts';
+import { FEATURES, REQUIRED_FEATURES } from '../../../src/core/features/control/features.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { parseSelector } from '../../../src/core/data/model/names.ts';
+import { STALE, writeBody } from '../../support/exporters.ts';
+import { allReady, answerOf } from '../../support/scenes.ts';
 
 const test = suite('alerts about services');
 const MINUTE = 60_000;

@@ -1,15 +1,15 @@
 // An operator's silences take neither the memory of the brokers nor the room of an admin's rules and tokens.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import type { BrokerId, LogIndex } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
+import type { BrokerId, LogIndex } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
 
 // Modules read their limits when they are loaded.
 Object.assign(limits.control.documents, { max: 5 });
 Object.assign(limits.alerts.silences.stored, { max: 8, lengthMax: 5_000 });
 Object.assign(limits.alerts.silences, { regexSizesMax: 5_000 });
-const { createDocuments } = await import('../../src/core/control/documents.ts');
-const { answerOf, started } = await import('../support/scenes.ts');
+const { createDocuments } = await import('../../../src/core/features/control/documents.ts');
+const { answerOf, started } = await import('../../support/scenes.ts');
 
 async function cluster() {
   const world = await started(1, 1, 1);

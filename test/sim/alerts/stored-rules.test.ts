@@ -1,12 +1,12 @@
 // What an older version has stored stays visible, even if this version would not accept it.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type DocumentPorts, openStore } from '../../src/actors/control/document-store.ts';
-import { createDocuments } from '../../src/core/control/documents.ts';
-import { invalidArgument } from '../../src/core/errors.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { allReady, answerOf, started } from '../support/scenes.ts';
+import { type DocumentPorts, openStore } from '../../../src/actors/cluster/control/document-store.ts';
+import { createDocuments } from '../../../src/core/features/control/documents.ts';
+import { invalidArgument } from '../../../src/core/base/errors.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { allReady, answerOf, started } from '../../support/scenes.ts';
 
 const test = suite('stored rules');
 const ID = 'broker-1' as BrokerId;

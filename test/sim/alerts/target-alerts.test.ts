@@ -4,16 +4,16 @@
 import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import { RunningTarget } from '../../src/actors/agent/scrape/running-target.ts';
-import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
-import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
-import { FEATURES } from '../../src/core/control/features.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { prometheus, vedette } from '../../src/core/proto.ts';
-import { ServiceDown } from '../../src/core/services/scrape-error.ts';
-import { allReady, answerOf, startAgent } from '../support/scenes.ts';
-import { CALL } from '../support/calls.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import { RunningTarget } from '../../../src/actors/agent/watch/scrape/running-target.ts';
+import type { SendMessage } from '../../../src/actors/alerts/send/send-message.ts';
+import { parseRuleFile } from '../../../src/cli/manage/alerts/rule-file.ts';
+import { FEATURES } from '../../../src/core/features/control/features.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { prometheus, vedette } from '../../../src/core/data/proto/proto.ts';
+import { ServiceDown } from '../../../src/core/host/services/scrape-error.ts';
+import { allReady, answerOf, startAgent } from '../../support/scenes.ts';
+import { CALL } from '../../support/calls.ts';
 
 const test = suite('alerts about targets');
 const MINUTE = 60_000;

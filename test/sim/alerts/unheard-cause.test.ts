@@ -2,7 +2,7 @@
 // An alert that the routes of an alertmanager.yml give to nobody, or only late, must not hide another one.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { managedBroker } from '../support/managed-broker.ts';
+import { managedBroker } from '../../support/managed-broker.ts';
 
 test('a built-in alert that reaches nobody holds nothing back', async () => {
   const broker = await managedBroker();

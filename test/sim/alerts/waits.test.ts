@@ -5,22 +5,22 @@
 //   check shop ─▶ nginx on lb ─▶ app.service on web-1 ─▶ MariaDB on db-1
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
-import { createMemoryProbe } from '../../scenarios/engine/world/memory-probes.ts';
-import { createPeerSeries, type OwnedGroup } from '../../src/actors/agent/connections/peer-series.ts';
-import { createSampleBuilder } from '../../src/actors/agent/sample-builder.ts';
-import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
-import type { Json } from '../../src/actors/api/table/json.ts';
-import { startCheckRunner } from '../../src/actors/checks/runner.ts';
-import { openQueue } from '../../src/actors/stores/queue.ts';
-import { crc32c } from '../../src/core/crc32c.ts';
-import type { AgentId, BrokerId, HostId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import type { HostService } from '../../src/core/services/host-service.ts';
-import { SOCKETS, USER_NAME } from '../../src/core/waits/series.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { allReady, answerOf, startAgent } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import { createMemoryDisk } from '../../../scenarios/engine/world/memory-disk.ts';
+import { createMemoryProbe } from '../../../scenarios/engine/world/memory-probes.ts';
+import { createPeerSeries, type OwnedGroup } from '../../../src/actors/agent/watch/connections/peer-series.ts';
+import { createSampleBuilder } from '../../../src/actors/agent/sample-builder.ts';
+import type { SendMessage } from '../../../src/actors/alerts/send/send-message.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import { startCheckRunner } from '../../../src/actors/agent/watch/checks/runner.ts';
+import { openQueue } from '../../../src/actors/base/stores/queue/queue.ts';
+import { crc32c } from '../../../src/core/base/crc32c.ts';
+import type { AgentId, BrokerId, HostId } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import type { HostService } from '../../../src/core/data/model/host-service.ts';
+import { SOCKETS, USER_NAME } from '../../../src/core/host/waits/series.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { allReady, answerOf, startAgent } from '../../support/scenes.ts';
 
 const test = suite('waits');
 const BROKER = 'broker-1' as BrokerId;

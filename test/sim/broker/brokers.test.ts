@@ -3,9 +3,9 @@
 // Complete brokers, agents and subscribers on virtual time.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { BrokerId, HostId } from '../../src/core/ids.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { readRows, startAgent, started, startSubscriber, stopSettled } from '../support/scenes.ts';
+import type { BrokerId, HostId } from '../../../src/core/base/ids.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { readRows, startAgent, started, startSubscriber, stopSettled } from '../../support/scenes.ts';
 
 const test = suite('brokers');
 

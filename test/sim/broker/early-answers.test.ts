@@ -2,13 +2,13 @@
 // What a restarted broker answers before it has applied the log of the control group.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import { accessRoutes } from '../../src/actors/access/access-routes.ts';
-import { alertRoutes } from '../../src/actors/alerts/alert-routes.ts';
-import type { Json } from '../../src/actors/api/table/json.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { allReady, answerOf } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import { accessRoutes } from '../../../src/actors/cluster/access/access-routes.ts';
+import { alertRoutes } from '../../../src/actors/alerts/api/alert-routes.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { allReady, answerOf } from '../../support/scenes.ts';
 
 const ONE = 'broker-1' as BrokerId;
 

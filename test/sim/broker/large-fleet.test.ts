@@ -2,16 +2,16 @@
 // Large fleets get shorter answers: only the hosts that matter to a rule, and only those that have changed. Nothing may get lost by that.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import { createLocalPool } from '../../src/actors/api/query-client.ts';
-import { createFetchHosts } from '../../src/actors/queries/fetch-hosts.ts';
-import type { SeriesDefinition } from '../../src/core/frame.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import type { vedette } from '../../src/core/proto.ts';
-import { hostRows } from '../support/rows.ts';
-import { allReady, answerOf, commit, startAgent } from '../support/scenes.ts';
-import { scrapedBroker } from '../support/scraped-broker.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import { createLocalPool } from '../../../src/actors/base/api/query-client.ts';
+import { createFetchHosts } from '../../../src/actors/query/queries/fetch-hosts.ts';
+import type { SeriesDefinition } from '../../../src/core/data/model/frame.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import type { vedette } from '../../../src/core/data/proto/proto.ts';
+import { hostRows } from '../../support/rows.ts';
+import { allReady, answerOf, commit, startAgent } from '../../support/scenes.ts';
+import { scrapedBroker } from '../../support/scraped-broker.ts';
 
 const LOAD: SeriesDefinition = { metric: 'load', labels: {}, unit: '1', kind: 'gauge' };
 const world = createWorld({ brokers: 3, shards: 8, replicas: 1, seed: 1 });

@@ -4,12 +4,12 @@
 import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { prometheus } from '../../src/core/proto.ts';
-import { allReady, answerOf, listHosts, startAgent } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import type { SendMessage } from '../../../src/actors/alerts/send/send-message.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { prometheus } from '../../../src/core/data/proto/proto.ts';
+import { allReady, answerOf, listHosts, startAgent } from '../../support/scenes.ts';
 
 const test = suite('overload');
 

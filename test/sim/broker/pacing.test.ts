@@ -2,10 +2,10 @@
 // A broker that falls behind slows its agents, and admits new ones in turns. Complete brokers and agents run on virtual time.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { AgentPorts } from '../../src/actors/agent/agent.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { allReady, listHosts, startAgent } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { AgentPorts } from '../../../src/actors/agent/agent.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { allReady, listHosts, startAgent } from '../../support/scenes.ts';
 
 const test = suite('pacing');
 

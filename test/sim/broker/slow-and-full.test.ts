@@ -3,12 +3,12 @@
 // full-disk.yaml and slow-*.yaml show what happens to samples.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import { VedetteError } from '../../src/core/errors.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { outcomeOf, settled } from '../support/settled.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import { VedetteError } from '../../../src/core/base/errors.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { outcomeOf, settled } from '../../support/settled.ts';
 
 async function started(): Promise<World> {
   const world = createWorld({ brokers: 3, shards: 2, replicas: 3, seed: 1 });

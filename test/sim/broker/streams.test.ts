@@ -3,12 +3,12 @@
 import { strict as assert } from 'node:assert';
 import { filter, map, type Observable } from 'rxjs';
 import { test } from 'uvu';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { consume } from '../../src/streams/channel.ts';
-import type { ChartStreams } from '../../src/streams/transition.ts';
-import { answerOf, startAgent, started } from '../support/scenes.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { consume } from '../../../src/streams/channel.ts';
+import type { ChartStreams } from '../../../src/streams/charts/transition.ts';
+import { answerOf, startAgent, started } from '../../support/scenes.ts';
 
 /** Returns a list that grows with the stream. */
 function collect<T>(stream: Observable<T>): T[] {

@@ -3,19 +3,19 @@
 // watchdog: 180s
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createCheckedClock } from '../../src/actors/broker/checked-clock.ts';
-import { createProcessFaults } from '../../src/actors/faults/process-faults.ts';
-import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
-import type { BrokerId, HostId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { DAY_MS, HOUR_MS } from '../../src/core/units.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { World, WorldOptions } from '../../scenarios/engine/world/world.ts';
-import { hostRows } from '../support/rows.ts';
-import { allReady, answerOf, commit, listHosts, readRows, startAgent, stopSettled } from '../support/scenes.ts';
-import { storedParts } from '../support/stored-parts.ts';
+import { createCheckedClock } from '../../../src/actors/broker/checked-clock.ts';
+import { createProcessFaults } from '../../../src/actors/base/faults/process-faults.ts';
+import { createNodeDisk } from '../../../src/actors/base/stores/disk/node-disk.ts';
+import type { BrokerId, HostId } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { DAY_MS, HOUR_MS } from '../../../src/core/base/text/units.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { World, WorldOptions } from '../../../scenarios/engine/world/world.ts';
+import { hostRows } from '../../support/rows.ts';
+import { allReady, answerOf, commit, listHosts, readRows, startAgent, stopSettled } from '../../support/scenes.ts';
+import { storedParts } from '../../support/stored-parts.ts';
 
 const test = suite('a wrong clock');
 const [FIRST, SECOND] = ['broker-1', 'broker-2'] as BrokerId[] as [BrokerId, BrokerId];

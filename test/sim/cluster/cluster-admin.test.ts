@@ -2,12 +2,12 @@
 // Configuration changes and leadership transfers in a cluster of complete brokers on a virtual clock, also while leaders die.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import type { ConfigAnswer } from '../../src/actors/api/admin-service.ts';
-import { VedetteError } from '../../src/core/errors.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import { outcomeOf } from '../support/settled.ts';
+import type { ConfigAnswer } from '../../../src/actors/base/api/admin-service.ts';
+import { VedetteError } from '../../../src/core/base/errors.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import { outcomeOf } from '../../support/settled.ts';
 
 const id = (number: number) => `broker-${number}` as BrokerId;
 

@@ -2,16 +2,16 @@
 // The switch to formats that older brokers cannot read: whole brokers on virtual time.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import { openDocuments } from '../../src/actors/control/document-store.ts';
-import type { RaftGroup } from '../../src/actors/raft/raft-group.ts';
-import { readIdentity } from '../../src/actors/stores/identity.ts';
-import { type Feature, FEATURES, REQUIRED_FEATURES } from '../../src/core/control/features.ts';
-import { dashboardKind } from '../../src/core/dashboards/dashboard.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { allReady, answerOf } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import { openDocuments } from '../../../src/actors/cluster/control/document-store.ts';
+import type { RaftGroup } from '../../../src/actors/cluster/raft/raft-group.ts';
+import { readIdentity } from '../../../src/actors/base/stores/identity.ts';
+import { type Feature, FEATURES, REQUIRED_FEATURES } from '../../../src/core/features/control/features.ts';
+import { dashboardKind } from '../../../src/core/features/saved-dashboards/dashboard.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { allReady, answerOf } from '../../support/scenes.ts';
 
 const test = suite('formats');
 const [ONE, TWO, THREE] = [1, 2, 3].map((n) => `broker-${n}`) as [BrokerId, BrokerId, BrokerId];

@@ -4,11 +4,11 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { replay } from '../../scenarios/engine/sim/replay.ts';
-import { parseScenario } from '../../scenarios/engine/sim/scenario-file.ts';
-import { packageRoot } from '../../src/actors/stores/package-root.ts';
+import { replay } from '../../../scenarios/engine/sim/replay.ts';
+import { parseScenario } from '../../../scenarios/engine/sim/scenario-file.ts';
+import { packageRoot } from '../../../src/actors/base/stores/package-root.ts';
 
-const directory = new URL('test/sim/found/', packageRoot);
+const directory = new URL('test/sim/cluster/found/', packageRoot);
 
 for (const name of readdirSync(directory)) {
   test(name, () => {

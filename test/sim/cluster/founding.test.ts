@@ -2,8 +2,8 @@
 // Founding a cluster: brokers that do not belong together are refused with a reason, and lost disks never lead to a second cluster.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
 
 const test = suite('founding');
 const ready = (cluster: ReturnType<typeof createWorld>, ids: readonly BrokerId[]) => () =>

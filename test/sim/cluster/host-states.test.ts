@@ -3,12 +3,12 @@
 // The states of hosts that report irregularly, or have stopped reporting. Complete brokers run on virtual time.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { VedetteError } from '../../src/core/errors.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { type HostService, servicesFromProto } from '../../src/core/services/host-service.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import { answerOf, listHosts, readRows, startAgent, started, startSubscriber } from '../support/scenes.ts';
+import type { VedetteError } from '../../../src/core/base/errors.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { type HostService, servicesFromProto } from '../../../src/core/data/model/host-service.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import { answerOf, listHosts, readRows, startAgent, started, startSubscriber } from '../../support/scenes.ts';
 
 const test = suite('host states');
 

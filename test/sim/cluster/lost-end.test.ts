@@ -2,14 +2,14 @@
 // A broker whose log has lost its end, and a single broker that starts on a disk that takes no writes.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import type { HistoryStore } from '../../src/actors/history/history-store.ts';
-import { timesOf } from '../../src/core/history/host-entries.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { outcomeOf, settled } from '../support/settled.ts';
-import { allReady, readRows, startAgent, started, stopSettled } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import type { HistoryStore } from '../../../src/actors/storage/history/history-store.ts';
+import { timesOf } from '../../../src/core/data/history/host-entries.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { outcomeOf, settled } from '../../support/settled.ts';
+import { allReady, readRows, startAgent, started, stopSettled } from '../../support/scenes.ts';
 
 const SEGMENT = '/data/log/00000001.log';
 

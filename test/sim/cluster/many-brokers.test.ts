@@ -3,12 +3,12 @@
 // In a cluster of ten brokers, links rest, and all brokers gather the queries of rules.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { WorldOptions } from '../../scenarios/engine/world/world.ts';
-import { unavailable } from '../../src/core/errors.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { answerOf, startAgent } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { WorldOptions } from '../../../scenarios/engine/world/world.ts';
+import { unavailable } from '../../../src/core/base/errors.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { answerOf, startAgent } from '../../support/scenes.ts';
 
 const ids = Array.from({ length: 10 }, (_, at) => `broker-${at + 1}` as BrokerId);
 

@@ -3,9 +3,9 @@
 // Many seeds of the simulator of Raft groups.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { drawOptions } from '../../scenarios/engine/sim/options.ts';
-import { runSimulation } from '../../scenarios/engine/sim/simulation.ts';
-import { assertSeedsPass } from '../support/seeds.ts';
+import { drawOptions } from '../../../scenarios/engine/sim/options.ts';
+import { runSimulation } from '../../../scenarios/engine/sim/simulation.ts';
+import { assertSeedsPass } from '../../support/seeds.ts';
 
 test('500 Raft groups keep all invariants under faults, and recover', () =>
   assertSeedsPass({ first: 1, last: 500, isWorld: false, jobs: 1 }));

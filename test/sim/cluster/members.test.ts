@@ -2,11 +2,11 @@
 // Brokers are added and removed, in a cluster of complete brokers on a virtual clock.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { VedetteError } from '../../src/core/errors.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import { outcomeOf } from '../support/settled.ts';
+import { VedetteError } from '../../../src/core/base/errors.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import { outcomeOf } from '../../support/settled.ts';
 
 const id = (number: number) => `broker-${number}` as BrokerId;
 

@@ -4,14 +4,14 @@
 // shown twice.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import type { Agent } from '../../src/actors/agent/agent.ts';
-import { describeError } from '../../src/core/errors.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import { allReady, readRows, startAgent, started, startSubscriber } from '../support/scenes.ts';
+import type { Agent } from '../../../src/actors/agent/agent.ts';
+import { describeError } from '../../../src/core/base/errors.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import { allReady, readRows, startAgent, started, startSubscriber } from '../../support/scenes.ts';
 
 const id = (number: number) => `broker-${number}` as BrokerId;
 const HOSTS = ['a', 'b', 'c', 'd', 'e', 'f'];

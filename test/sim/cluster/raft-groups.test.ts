@@ -4,18 +4,18 @@
 // sent, and where the limits are.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { createCluster } from '../../scenarios/engine/sim/cluster.ts';
-import type { LinkFault } from '../../scenarios/engine/sim/network.ts';
-import { encodeProposal } from '../../scenarios/engine/sim/payload.ts';
-import type { SimProcess } from '../../scenarios/engine/sim/process.ts';
-import { parseScenario } from '../../scenarios/engine/sim/scenario-file.ts';
-import { plainLink } from '../../scenarios/engine/sim/schedule.ts';
-import { createTrace, type Trace, type TraceEvent } from '../../scenarios/engine/sim/trace.ts';
-import type { BrokerId, LogIndex } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { notDone, type Outcome } from '../../src/core/outcome.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { createCluster } from '../../../scenarios/engine/sim/cluster.ts';
+import type { LinkFault } from '../../../scenarios/engine/sim/network.ts';
+import { encodeProposal } from '../../../scenarios/engine/sim/payload.ts';
+import type { SimProcess } from '../../../scenarios/engine/sim/process.ts';
+import { parseScenario } from '../../../scenarios/engine/sim/scenario-file.ts';
+import { plainLink } from '../../../scenarios/engine/sim/schedule.ts';
+import { createTrace, type Trace, type TraceEvent } from '../../../scenarios/engine/sim/trace.ts';
+import type { BrokerId, LogIndex } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { notDone, type Outcome } from '../../../src/core/data/cluster/outcome.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 /** @param cluster the `cluster` section of a scenario file. */
 function start(cluster: object = {}, seed = 1) {

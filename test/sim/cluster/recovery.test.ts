@@ -3,18 +3,18 @@
 // A cluster permanently loses the majority of its brokers, and is recovered from the data of one of them.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { openRecovery, type Recovery, type RecoveryPlan } from '../../src/actors/control/recovery.ts';
-import type { Disk, DiskFile } from '../../src/actors/stores/disk.ts';
-import { readIdentity } from '../../src/actors/stores/identity.ts';
-import { openLog } from '../../src/actors/stores/create-log-store.ts';
-import { crc32c } from '../../src/core/crc32c.ts';
-import { VedetteError } from '../../src/core/errors.ts';
-import type { BrokerId, ClusterId, GroupId } from '../../src/core/ids.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import type { MemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
-import { readRows, startAgent, started, startSubscriber, stopSettled } from '../support/scenes.ts';
+import { openRecovery, type Recovery, type RecoveryPlan } from '../../../src/actors/cluster/control/recovery.ts';
+import type { Disk, DiskFile } from '../../../src/actors/base/stores/disk/disk.ts';
+import { readIdentity } from '../../../src/actors/base/stores/identity.ts';
+import { openLog } from '../../../src/actors/base/stores/log/create-log-store.ts';
+import { crc32c } from '../../../src/core/base/crc32c.ts';
+import { VedetteError } from '../../../src/core/base/errors.ts';
+import type { BrokerId, ClusterId, GroupId } from '../../../src/core/base/ids.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import type { MemoryDisk } from '../../../scenarios/engine/world/memory-disk.ts';
+import { readRows, startAgent, started, startSubscriber, stopSettled } from '../../support/scenes.ts';
 
 const test = suite('recovery');
 const [ONE, TWO, THREE, FOUR] = ['broker-1', 'broker-2', 'broker-3', 'broker-4'] as [

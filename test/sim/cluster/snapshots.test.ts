@@ -4,12 +4,12 @@
 // down for a long time gets one from the others.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { BrokerId, HostId } from '../../src/core/ids.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import { hostRows } from '../support/rows.ts';
-import { allReady, commit, readRows, startAgent, started, startSubscriber } from '../support/scenes.ts';
+import type { BrokerId, HostId } from '../../../src/core/base/ids.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import { hostRows } from '../../support/rows.ts';
+import { allReady, commit, readRows, startAgent, started, startSubscriber } from '../../support/scenes.ts';
 
 const test = suite('snapshots');
 /** A few rows reach these limits. */

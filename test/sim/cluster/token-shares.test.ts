@@ -2,18 +2,18 @@
 // A token for some hosts makes up as many as it can. The others still get their share of what the cluster has only once.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { ProposalOutcome } from '../../src/actors/shard/row-proposal.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
+import type { ProposalOutcome } from '../../../src/actors/cluster/shard/row-proposal.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
 
 // Modules read their limits when they are loaded.
 Object.assign(limits.alerts, { activeMax: 40 });
 Object.assign(limits.alerts.prometheus, { activeMax: 20 });
 Object.assign(limits.checks, { runnersMax: 20 });
 Object.assign(limits.targets, { listSizeMax: 50_000 });
-const { vedette } = await import('../../src/core/proto.ts');
-const { sampleRecord } = await import('../support/rows.ts');
-const { answerOf, started } = await import('../support/scenes.ts');
+const { vedette } = await import('../../../src/core/data/proto/proto.ts');
+const { sampleRecord } = await import('../../support/rows.ts');
+const { answerOf, started } = await import('../../support/scenes.ts');
 
 const test = suite('shares of tokens');
 const ONE = 'broker-1' as BrokerId;

@@ -4,17 +4,17 @@
 import { strict as assert } from 'node:assert';
 import { Subject } from 'rxjs';
 import { test } from 'uvu';
-import { NO_FIGURES } from '../../src/actors/api/metrics-text.ts';
-import { createDashboard } from '../../src/actors/dashboard/dashboard.ts';
-import type { BrowserConnection } from '../../src/actors/dashboard/browser-connection.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { hostRows } from '../support/rows.ts';
-import { commit, started } from '../support/scenes.ts';
-import { createTestBrowser, type TestBrowser } from '../support/test-browser.ts';
+import { NO_FIGURES } from '../../../src/actors/base/api/metrics-text.ts';
+import { createDashboard } from '../../../src/actors/dashboard/dashboard.ts';
+import type { BrowserConnection } from '../../../src/actors/dashboard/live/browser-connection.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { hostRows } from '../../support/rows.ts';
+import { commit, started } from '../../support/scenes.ts';
+import { createTestBrowser, type TestBrowser } from '../../support/test-browser.ts';
 
 const { keptMs, rejoinAfterMs } = limits.dashboard;
 const CPU = { metric: 'system.cpu.utilization', labels: {}, unit: '1', kind: 'gauge' } as const;

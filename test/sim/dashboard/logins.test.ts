@@ -2,20 +2,20 @@
 // Logins, links and tokens that expire, in a simulated cluster.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import type { Json } from '../../src/actors/api/table/json.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
 
 // Modules read their limits when they are loaded.
 Object.assign(limits.access, { loginsPerPerson: 4, linkMs: 20_000, keepExpiredMs: 120_000 });
 Object.assign(limits.access.logins, { max: 6 });
 Object.assign(limits.access.audit, { changes: 3, logins: 3, acknowledgements: 2 });
-const { createWorld } = await import('../../scenarios/engine/world/create-world.ts');
-const { accessRoutes } = await import('../../src/actors/access/access-routes.ts');
-const { createGate } = await import('../../src/actors/transports/access.ts');
-const { createAuditLog } = await import('../../src/core/control/audit-log.ts');
-const { allReady, answerOf, started } = await import('../support/scenes.ts');
+const { createWorld } = await import('../../../scenarios/engine/world/create-world.ts');
+const { accessRoutes } = await import('../../../src/actors/cluster/access/access-routes.ts');
+const { createGate } = await import('../../../src/actors/transports/access.ts');
+const { createAuditLog } = await import('../../../src/core/features/control/audit-log.ts');
+const { allReady, answerOf, started } = await import('../../support/scenes.ts');
 
 const ONE = 'broker-1' as BrokerId;
 const accessOf = (world: World, at = 0) => world.broker(world.ids[at % world.ids.length] ?? ONE).access;

@@ -2,14 +2,14 @@
 import { Subject } from 'rxjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { NO_FIGURES } from '../../src/actors/api/metrics-text.ts';
-import { isReply } from '../../src/actors/api/http-route.ts';
-import { createDashboard } from '../../src/actors/dashboard/dashboard.ts';
-import { unavailable } from '../../src/core/errors.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import { allReady, answerOf, startAgent, started } from '../support/scenes.ts';
+import { NO_FIGURES } from '../../../src/actors/base/api/metrics-text.ts';
+import { isReply } from '../../../src/actors/base/api/http-route.ts';
+import { createDashboard } from '../../../src/actors/dashboard/dashboard.ts';
+import { unavailable } from '../../../src/core/base/errors.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import { allReady, answerOf, startAgent, started } from '../../support/scenes.ts';
 
 const test = suite('no quorum');
 

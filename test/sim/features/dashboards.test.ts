@@ -3,17 +3,17 @@
 import { rejects } from 'node:assert/strict';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import { annotationRoutes } from '../../src/actors/annotations/annotation-routes.ts';
-import { localCaller } from '../../src/actors/api/caller.ts';
-import { fillPath } from '../../src/actors/api/http-path.ts';
-import { createLocalPool } from '../../src/actors/api/query-client.ts';
-import type { Answer, CallArguments, Json } from '../../src/actors/api/table/json.ts';
-import { type RouteKey, splitKey } from '../../src/actors/api/table/routes.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { allReady, answerOf, startAgent, started } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import { annotationRoutes } from '../../../src/actors/features/annotations/annotation-routes.ts';
+import { localCaller } from '../../../src/actors/base/api/caller.ts';
+import { fillPath } from '../../../src/actors/base/api/http-path.ts';
+import { createLocalPool } from '../../../src/actors/base/api/query-client.ts';
+import type { Answer, CallArguments, Json } from '../../../src/actors/base/api/table/json.ts';
+import { type RouteKey, splitKey } from '../../../src/actors/base/api/table/routes.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { allReady, answerOf, startAgent, started } from '../../support/scenes.ts';
 
 const test = suite('dashboards and annotations');
 

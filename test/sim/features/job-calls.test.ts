@@ -2,11 +2,11 @@
 // What the calls of a job report, at a broker and through a dashboard, and which start each call counts for.
 import { strict as assert } from 'node:assert';
 import { suite } from 'uvu';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { Json } from '../../src/actors/api/table/json.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { MINUTE_MS } from '../../src/core/units.ts';
-import { allReady, answerOf } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { MINUTE_MS } from '../../../src/core/base/text/units.ts';
+import { allReady, answerOf } from '../../support/scenes.ts';
 
 const test = suite('the calls of jobs');
 const NOON = Date.UTC(2026, 0, 1, 12);

@@ -1,20 +1,20 @@
 // Dismissing and forgetting services: whole brokers and agents on virtual time.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import type { AgentServices } from '../../src/actors/agent/agent.ts';
-import { loadSchemas } from '../../src/actors/api/check-body.ts';
-import { createLocalPool } from '../../src/actors/api/query-client.ts';
-import type { Json } from '../../src/actors/api/table/json.ts';
-import type { BrokerPool } from '../../src/actors/dashboard/broker-pool.ts';
-import { clusterRoutes, type FetchJson } from '../../src/actors/dashboard/cluster-routes.ts';
-import { serviceRoutes } from '../../src/actors/services/service-routes.ts';
-import { FEATURES } from '../../src/core/control/features.ts';
-import { describeError } from '../../src/core/errors.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import type { HostService } from '../../src/core/services/host-service.ts';
-import { allReady, answerOf, startAgent } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import type { AgentServices } from '../../../src/actors/agent/agent.ts';
+import { loadSchemas } from '../../../src/actors/base/api/check-body.ts';
+import { createLocalPool } from '../../../src/actors/base/api/query-client.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import type { BrokerPool } from '../../../src/actors/dashboard/brokers/broker-pool.ts';
+import { clusterRoutes, type FetchJson } from '../../../src/actors/dashboard/cluster-routes.ts';
+import { serviceRoutes } from '../../../src/actors/features/services/service-routes.ts';
+import { FEATURES } from '../../../src/core/features/control/features.ts';
+import { describeError } from '../../../src/core/base/errors.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import type { HostService } from '../../../src/core/data/model/host-service.ts';
+import { allReady, answerOf, startAgent } from '../../support/scenes.ts';
 
 const test = suite('dismissing and forgetting services');
 const REDIS: HostService = { name: 'redis', port: 6379, state: 'found' };

@@ -3,15 +3,15 @@
 import { strict as assert } from 'node:assert';
 import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { HttpReply, Route } from '../../src/actors/api/http-route.ts';
-import type { Json } from '../../src/actors/api/table/json.ts';
-import { createPublicPages } from '../../src/actors/status-pages/public-routes.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { prometheus } from '../../src/core/proto.ts';
-import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../src/core/units.ts';
-import { allReady, answerOf } from '../support/scenes.ts';
-import { CALL } from '../support/calls.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { HttpReply, Route } from '../../../src/actors/base/api/http-route.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import { createPublicPages } from '../../../src/actors/features/status-pages/public-routes.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { prometheus } from '../../../src/core/data/proto/proto.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/core/base/text/units.ts';
+import { allReady, answerOf } from '../../support/scenes.ts';
+import { CALL } from '../../support/calls.ts';
 
 const test = suite('status pages');
 const TODAY = Date.UTC(2026, 5, 1);

@@ -3,11 +3,11 @@
 import { readFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import type { Json } from '../../src/actors/api/table/json.ts';
-import { packageRoot } from '../../src/actors/stores/package-root.ts';
-import { collect, door, get, type Page, promql, promqlAnswer, STALE, write } from '../support/exporters.ts';
-import { answerOf, listHosts, startAgent, started } from '../support/scenes.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import { packageRoot } from '../../../src/actors/base/stores/package-root.ts';
+import { collect, door, get, type Page, promql, promqlAnswer, STALE, write } from '../../support/exporters.ts';
+import { answerOf, listHosts, startAgent, started } from '../../support/scenes.ts';
 
 const test = suite('targets');
 const MINUTE = 60_000;

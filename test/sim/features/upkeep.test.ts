@@ -3,9 +3,9 @@
 // vedette tells of its own failures: of its dashboard and its backups while they last, and of its brokers afterwards.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import { reportPresence } from '../../src/actors/dashboard/presence.ts';
-import { answerOf } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import { reportPresence } from '../../../src/actors/dashboard/presence.ts';
+import { answerOf } from '../../support/scenes.ts';
 
 const test = suite('upkeep');
 const MINUTE = 60_000;

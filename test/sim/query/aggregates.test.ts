@@ -4,15 +4,15 @@
 import { ReplaySubject, Subject } from 'rxjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { parseFunction } from '../../src/core/compute/functions.ts';
-import { VedetteError } from '../../src/core/errors.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { bruteForce, type Sample } from '../support/brute-force.ts';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import { settled } from '../support/settled.ts';
-import { CALL } from '../support/calls.ts';
+import { parseFunction } from '../../../src/core/data/compute/functions.ts';
+import { VedetteError } from '../../../src/core/base/errors.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { bruteForce, type Sample } from '../../support/brute-force.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import { settled } from '../../support/settled.ts';
+import { CALL } from '../../support/calls.ts';
 
 const { AggregateRequest, TopKRequest, BatchMetricsRequest, MetricsRequest, Consistency } = vedette.v1;
 const test = suite('aggregates of a cluster');

@@ -2,20 +2,20 @@
 // GET /api/v1/explain, `vedette why` and the sentences in notifications: whole brokers on virtual time.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { World, WorldOptions } from '../../scenarios/engine/world/world.ts';
-import type { Json } from '../../src/actors/api/table/json.ts';
-import { paintFor } from '../../src/cli/common/paint.ts';
-import { searchedRange, whyLines } from '../../src/cli/why.ts';
-import { VedetteError } from '../../src/core/errors.ts';
-import { seriesName } from '../../src/core/explain/sentences.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { labelsFrom } from '../../src/core/names.ts';
-import { fromPromqlLabels } from '../../src/core/prometheus/series.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { type Course, MIB, own, program, rowsOf, step } from '../support/changing-host.ts';
-import { sampleRecord } from '../support/rows.ts';
-import { allReady, answerOf, commit, listHosts, startAgent } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { World, WorldOptions } from '../../../scenarios/engine/world/world.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import { paintFor } from '../../../src/cli/common/print/paint.ts';
+import { searchedRange, whyLines } from '../../../src/cli/ask/why.ts';
+import { VedetteError } from '../../../src/core/base/errors.ts';
+import { seriesName } from '../../../src/core/features/explain/sentences.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { labelsFrom } from '../../../src/core/data/model/names.ts';
+import { fromPromqlLabels } from '../../../src/core/data/prometheus/series.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { type Course, MIB, own, program, rowsOf, step } from '../../support/changing-host.ts';
+import { sampleRecord } from '../../support/rows.ts';
+import { allReady, answerOf, commit, listHosts, startAgent } from '../../support/scenes.ts';
 
 const test = suite('explain');
 const NOW = 1_700_000_000_000;

@@ -2,17 +2,17 @@
 // Hosts that report through an exporter or the Collector, and agents of release 0.1.0: whole brokers on virtual time.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import type { SeriesDefinition } from '../../src/core/frame.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { unavailable } from '../../src/core/errors.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { collect, door, firing, get, type Page, promql, STALE, write, writeBody } from '../support/exporters.ts';
-import { hostRows } from '../support/rows.ts';
-import { reportFromRemoteWrite } from '../support/remote-write.ts';
-import { allReady, answerOf, commit, listHosts, started } from '../support/scenes.ts';
-import { CALL } from '../support/calls.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import type { SeriesDefinition } from '../../../src/core/data/model/frame.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { unavailable } from '../../../src/core/base/errors.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { collect, door, firing, get, type Page, promql, STALE, write, writeBody } from '../../support/exporters.ts';
+import { hostRows } from '../../support/rows.ts';
+import { reportFromRemoteWrite } from '../../support/remote-write.ts';
+import { allReady, answerOf, commit, listHosts, started } from '../../support/scenes.ts';
+import { CALL } from '../../support/calls.ts';
 
 const test = suite('hosts of exporters');
 const GIB = 2 ** 30;

@@ -3,21 +3,21 @@
 import { strict as assert } from 'node:assert';
 import { Subject } from 'rxjs';
 import { test } from 'uvu';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import { createViewerPair } from '../../scenarios/engine/world/memory-viewer.ts';
-import type { WorldOptions } from '../../scenarios/engine/world/world.ts';
-import { NO_FIGURES } from '../../src/actors/api/metrics-text.ts';
-import type { Json } from '../../src/actors/api/table/json.ts';
-import type { BrowserConnection } from '../../src/actors/dashboard/browser-connection.ts';
-import { createDashboard } from '../../src/actors/dashboard/dashboard.ts';
-import { FOLLOW_MARK } from '../../src/core/follow-mark.ts';
-import { limits } from '../../src/core/limits.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { sleep } from '../../src/streams/sleep.ts';
-import { followBatch } from '../../web/src/follow/follow.ts';
-import { type Seen, type Sequence, sequenceOf } from '../../web/src/follow/sequence.ts';
-import { allReady, answerOf, startAgent } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import { createViewerPair } from '../../../scenarios/engine/world/memory-viewer.ts';
+import type { WorldOptions } from '../../../scenarios/engine/world/world.ts';
+import { NO_FIGURES } from '../../../src/actors/base/api/metrics-text.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import type { BrowserConnection } from '../../../src/actors/dashboard/live/browser-connection.ts';
+import { createDashboard } from '../../../src/actors/dashboard/dashboard.ts';
+import { FOLLOW_MARK } from '../../../src/core/data/cluster/follow-mark.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { sleep } from '../../../src/streams/time/sleep.ts';
+import { followBatch } from '../../../web/src/follow/follow.ts';
+import { type Seen, type Sequence, sequenceOf } from '../../../web/src/follow/sequence.ts';
+import { allReady, answerOf, startAgent } from '../../support/scenes.ts';
 
 async function setUp(options: Partial<WorldOptions> = {}) {
   const latency = { networkMs: 3, syncMs: 7 };

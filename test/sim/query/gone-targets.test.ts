@@ -3,18 +3,18 @@
 // Targets come and go for weeks. A broker forgets them, but their samples stay: whole brokers on virtual time, with a history.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { World, WorldOptions } from '../../scenarios/engine/world/world.ts';
-import type { Json } from '../../src/actors/api/table/json.ts';
-import type { Shard } from '../../src/actors/shard/shard.ts';
-import { unavailable } from '../../src/core/errors.ts';
-import type { BrokerId, HostId } from '../../src/core/ids.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { STALE } from '../../src/core/series/sample-record.ts';
-import { get, promql, promqlAnswer, write } from '../support/exporters.ts';
-import { watchKey } from '../support/kept-keys.ts';
-import { sampleRecord } from '../support/rows.ts';
-import { allReady, answerOf, commit, listHosts } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { World, WorldOptions } from '../../../scenarios/engine/world/world.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import type { Shard } from '../../../src/actors/cluster/shard/shard.ts';
+import { unavailable } from '../../../src/core/base/errors.ts';
+import type { BrokerId, HostId } from '../../../src/core/base/ids.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { STALE } from '../../../src/core/data/series/sample-record.ts';
+import { get, promql, promqlAnswer, write } from '../../support/exporters.ts';
+import { watchKey } from '../../support/kept-keys.ts';
+import { sampleRecord } from '../../support/rows.ts';
+import { allReady, answerOf, commit, listHosts } from '../../support/scenes.ts';
 
 const test = suite('targets that are gone');
 const ONE = 'broker-1' as BrokerId;

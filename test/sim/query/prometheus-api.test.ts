@@ -3,9 +3,9 @@
 import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { opentelemetry, prometheus, vedette } from '../../src/core/proto.ts';
-import { answerOf, started } from '../support/scenes.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { opentelemetry, prometheus, vedette } from '../../../src/core/data/proto/proto.ts';
+import { answerOf, started } from '../../support/scenes.ts';
 
 const test = suite('Prometheus API');
 const { ExportMetricsServiceRequest } = opentelemetry.proto.collector.metrics.v1;

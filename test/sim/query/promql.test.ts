@@ -2,14 +2,14 @@
 // PromQL over a whole cluster, on virtual time: each broker has only some of the shards.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import type { BrokerId, HostId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { parsePromql } from '../../src/core/promql/parse.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { STALE, write } from '../support/exporters.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import type { BrokerId, HostId } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { parsePromql } from '../../../src/core/data/promql/parse.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { STALE, write } from '../../support/exporters.ts';
 
 const { COUNTER } = vedette.v1.MetricKind;
 const test = suite('PromQL over a cluster');

@@ -3,16 +3,16 @@
 // Queries for the rows of a host, and for the hosts, at any broker. By default, rows come from the additional storage, if there is one.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { World, WorldOptions } from '../../scenarios/engine/world/world.ts';
-import { VedetteError } from '../../src/core/errors.ts';
-import type { SeriesDefinition } from '../../src/core/frame.ts';
-import type { BrokerId, HostId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { shardOf } from '../../src/core/placement.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { hostRows } from '../support/rows.ts';
-import { allReady, answerOf, commit } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { World, WorldOptions } from '../../../scenarios/engine/world/world.ts';
+import { VedetteError } from '../../../src/core/base/errors.ts';
+import type { SeriesDefinition } from '../../../src/core/data/model/frame.ts';
+import type { BrokerId, HostId } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { shardOf } from '../../../src/core/data/cluster/placement.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { hostRows } from '../../support/rows.ts';
+import { allReady, answerOf, commit } from '../../support/scenes.ts';
 
 const { EVENTUAL } = vedette.v1.Consistency;
 const bounds = limits.queries;

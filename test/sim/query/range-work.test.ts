@@ -4,13 +4,13 @@
 import { strict as assert } from 'node:assert';
 import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import { valueCountOf } from '../../src/core/history/host-entries.ts';
-import type { BrokerId, HostId } from '../../src/core/ids.ts';
-import { shardOf } from '../../src/core/placement.ts';
-import { prometheus } from '../../src/core/proto.ts';
-import { HOUR_MS, MINUTE_MS } from '../../src/core/units.ts';
-import { allReady, answerOf } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import { valueCountOf } from '../../../src/core/data/history/host-entries.ts';
+import type { BrokerId, HostId } from '../../../src/core/base/ids.ts';
+import { shardOf } from '../../../src/core/data/cluster/placement.ts';
+import { prometheus } from '../../../src/core/data/proto/proto.ts';
+import { HOUR_MS, MINUTE_MS } from '../../../src/core/base/text/units.ts';
+import { allReady, answerOf } from '../../support/scenes.ts';
 
 const test = suite('work of long ranges');
 /** Shortly before an hour ends. */

@@ -3,16 +3,16 @@
 import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { World, WorldOptions } from '../../scenarios/engine/world/world.ts';
-import { schemaOf } from '../../src/actors/shard/schemas.ts';
-import type { BrokerId, Millis } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { prometheus, vedette } from '../../src/core/proto.ts';
-import { MINUTE_MS } from '../../src/core/units.ts';
-import { hostRows } from '../support/rows.ts';
-import { allReady, answerOf, commit, listHosts, startAgent } from '../support/scenes.ts';
-import { storedParts } from '../support/stored-parts.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { World, WorldOptions } from '../../../scenarios/engine/world/world.ts';
+import { schemaOf } from '../../../src/actors/cluster/shard/schemas.ts';
+import type { BrokerId, Millis } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { prometheus, vedette } from '../../../src/core/data/proto/proto.ts';
+import { MINUTE_MS } from '../../../src/core/base/text/units.ts';
+import { hostRows } from '../../support/rows.ts';
+import { allReady, answerOf, commit, listHosts, startAgent } from '../../support/scenes.ts';
+import { storedParts } from '../../support/stored-parts.ts';
 
 const test = suite('repeated range queries');
 const CALLER = { forwarded: false, remoteAddress: '' };

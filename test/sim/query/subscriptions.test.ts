@@ -4,21 +4,21 @@
 // the rows of some shards from another one.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { createMemoryStream } from '../../scenarios/engine/world/memory-stream.ts';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import { createRowEncoder } from '../../src/actors/subscriptions/row-encoder.ts';
-import type { VedetteError } from '../../src/core/errors.ts';
-import type { SeriesDefinition } from '../../src/core/frame.ts';
-import type { BrokerId, HostId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { shardOf } from '../../src/core/placement.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { STALE } from '../../src/core/series/sample-record.ts';
-import { unpack } from '../../src/core/series-codec.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { hostRows, sampleRecord } from '../support/rows.ts';
-import { allReady, answerOf, commit } from '../support/scenes.ts';
+import { createMemoryStream } from '../../../scenarios/engine/world/memory-stream.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import { createRowEncoder } from '../../../src/actors/query/subscriptions/row-encoder.ts';
+import type { VedetteError } from '../../../src/core/base/errors.ts';
+import type { SeriesDefinition } from '../../../src/core/data/model/frame.ts';
+import type { BrokerId, HostId } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { shardOf } from '../../../src/core/data/cluster/placement.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { STALE } from '../../../src/core/data/series/sample-record.ts';
+import { unpack } from '../../../src/core/data/model/series-codec.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { hostRows, sampleRecord } from '../../support/rows.ts';
+import { allReady, answerOf, commit } from '../../support/scenes.ts';
 
 const { EVERY, LATEST } = vedette.v1.Delivery;
 const bounds = limits.subscriptions;

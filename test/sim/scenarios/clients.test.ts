@@ -1,8 +1,8 @@
 // The simulated clients must also read at members that may give wrong answers.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { parseScenario } from '../../scenarios/engine/sim/scenario-file.ts';
-import { runSimulation } from '../../scenarios/engine/sim/simulation.ts';
+import { parseScenario } from '../../../scenarios/engine/sim/scenario-file.ts';
+import { runSimulation } from '../../../scenarios/engine/sim/simulation.ts';
 
 interface Line {
   readonly ms: number;

@@ -3,8 +3,8 @@
 // Every kind of fault has an effect that is counted, and the cluster survives it.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { replay } from '../../scenarios/engine/sim/replay.ts';
-import { parseScenario } from '../../scenarios/engine/sim/scenario-file.ts';
+import { replay } from '../../../scenarios/engine/sim/replay.ts';
+import { parseScenario } from '../../../scenarios/engine/sim/scenario-file.ts';
 
 /** Each step runs alone, in a cluster of three members and a spare one, with the real log store and small segments. */
 const STEPS: readonly string[] = [

@@ -2,11 +2,11 @@
 // The lab: a cluster in which a visitor acts while it runs.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type ActKind, createLab, endings, type LabFault } from '../../scenarios/engine/sim/lab.ts';
-import { parseScenario } from '../../scenarios/engine/sim/scenario-file.ts';
-import { runSimulation } from '../../scenarios/engine/sim/simulation.ts';
-import { createRecorder } from '../../src/actors/inspector/recorder.ts';
-import { createRandom } from '../../src/streams/random.ts';
+import { type ActKind, createLab, endings, type LabFault } from '../../../scenarios/engine/sim/lab.ts';
+import { parseScenario } from '../../../scenarios/engine/sim/scenario-file.ts';
+import { runSimulation } from '../../../scenarios/engine/sim/simulation.ts';
+import { createRecorder } from '../../../src/actors/base/inspector/recorder.ts';
+import { createRandom } from '../../../src/streams/random.ts';
 
 const test = suite('lab');
 

@@ -6,13 +6,13 @@ import {
   describeContradiction,
   findContradiction,
   type Operation,
-} from '../../scenarios/engine/sim/checks/linearizable.ts';
-import { packageRoot } from '../../src/actors/stores/package-root.ts';
-import { readHistories } from '../support/histories.ts';
-import { fc } from '../support/fast-check.ts';
+} from '../../../scenarios/engine/sim/checks/linearizable.ts';
+import { packageRoot } from '../../../src/actors/base/stores/package-root.ts';
+import { readHistories } from '../../support/histories.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const readCorpus = (file: string) =>
-  readHistories(readFileSync(new URL(`test/sim/histories/${file}`, packageRoot), 'utf8'));
+  readHistories(readFileSync(new URL(`test/sim/scenarios/histories/${file}`, packageRoot), 'utf8'));
 const [bad, good] = [readCorpus('bad.txt'), readCorpus('good.txt')];
 
 for (const { name, operations } of bad)

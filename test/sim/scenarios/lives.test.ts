@@ -4,12 +4,12 @@
 import { readdirSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { scenario } from '../../scenarios/engine/format/scenario.ts';
-import { fuzzLife } from '../../scenarios/engine/lives/fuzz-life.ts';
-import { type WorldBug, worldBugs } from '../../scenarios/engine/lives/planted.ts';
-import { loadScenario } from '../../scenarios/engine/run-files.ts';
-import { simulate } from '../../scenarios/engine/world/simulate.ts';
-import { readYaml } from '../../scenarios/engine/yaml-file.ts';
+import { scenario } from '../../../scenarios/engine/format/scenario.ts';
+import { fuzzLife } from '../../../scenarios/engine/lives/fuzz-life.ts';
+import { type WorldBug, worldBugs } from '../../../scenarios/engine/lives/planted.ts';
+import { loadScenario } from '../../../scenarios/engine/run-files.ts';
+import { simulate } from '../../../scenarios/engine/world/simulate.ts';
+import { readYaml } from '../../../scenarios/engine/yaml-file.ts';
 
 /** The first seed that finds each bug. Without the bug, these seeds pass. */
 const FOUND_BY: Readonly<Record<WorldBug, number>> = {
@@ -41,9 +41,9 @@ test('a life that finds deletingClock is shrunk to a file that fails in the same
   assert.is(expectations[0]?.evidence.split('\n')[0], failure.message);
 });
 
-for (const name of readdirSync('test/sim/lives'))
+for (const name of readdirSync('test/sim/scenarios/lives'))
   test(name, async () => {
-    const { verdict, expectations } = await simulate(await loadScenario(`test/sim/lives/${name}`));
+    const { verdict, expectations } = await simulate(await loadScenario(`test/sim/scenarios/lives/${name}`));
     assert.is(verdict, 'passed', expectations[0]?.evidence);
   });
 

@@ -4,12 +4,12 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { loadScenario } from '../../scenarios/engine/run-files.ts';
-import { readRuleFiles } from '../../src/cli/alerts/rule-files.ts';
-import type { Act, ActKind } from '../../web/src/break-it/story.ts';
-import { scenarioText } from '../../web/src/pages/map/scenario-text.ts';
-import { assertPasses } from '../support/scenario-files.ts';
-import { tempDirectory } from '../support/temp.ts';
+import { loadScenario } from '../../../scenarios/engine/run-files.ts';
+import { readRuleFiles } from '../../../src/cli/manage/alerts/rule-files.ts';
+import type { Act, ActKind } from '../../../web/src/break-it/story.ts';
+import { scenarioText } from '../../../web/src/pages/map/scenario-text.ts';
+import { assertPasses } from '../../support/scenario-files.ts';
+import { tempDirectory } from '../../support/temp.ts';
 
 const elected = [{ id: 'b1', at: 0, from: 'candidate', to: 'leader.settling' }];
 const shape = { brokers: 3, shards: 4, replicas: 3, storage: 'embedded' };

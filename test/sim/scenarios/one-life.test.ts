@@ -3,7 +3,7 @@
 // One random life of the whole product. lives.test.ts and many-seeds-lives-*.test.ts have the others.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { fuzzLife } from '../../scenarios/engine/lives/fuzz-life.ts';
+import { fuzzLife } from '../../../scenarios/engine/lives/fuzz-life.ts';
 
 test('a random life equals the model, also in answers from files', async () => {
   const { failure, counts } = await fuzzLife(2, { bug: null, shrinkRuns: 0 });

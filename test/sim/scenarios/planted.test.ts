@@ -4,11 +4,11 @@
 // watchdog: 200s
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { drawOptions } from '../../scenarios/engine/sim/options.ts';
-import { type PlantedBug, plantedBugs } from '../../scenarios/engine/sim/planted.ts';
-import { replay } from '../../scenarios/engine/sim/replay.ts';
-import { parseScenario } from '../../scenarios/engine/sim/scenario-file.ts';
-import { runSimulation, type SimResult } from '../../scenarios/engine/sim/simulation.ts';
+import { drawOptions } from '../../../scenarios/engine/sim/options.ts';
+import { type PlantedBug, plantedBugs } from '../../../scenarios/engine/sim/planted.ts';
+import { replay } from '../../../scenarios/engine/sim/replay.ts';
+import { parseScenario } from '../../../scenarios/engine/sim/scenario-file.ts';
+import { runSimulation, type SimResult } from '../../../scenarios/engine/sim/simulation.ts';
 
 interface Expectation {
   /** The rules that may find the bug. */

@@ -5,11 +5,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { loadScenario } from '../../scenarios/engine/run-files.ts';
-import { simulate } from '../../scenarios/engine/world/simulate.ts';
-import { readRuleFiles } from '../../src/cli/alerts/rule-files.ts';
-import { assertPasses } from '../support/scenario-files.ts';
-import { tempDirectory } from '../support/temp.ts';
+import { loadScenario } from '../../../scenarios/engine/run-files.ts';
+import { simulate } from '../../../scenarios/engine/world/simulate.ts';
+import { readRuleFiles } from '../../../src/cli/manage/alerts/rule-files.ts';
+import { assertPasses } from '../../support/scenario-files.ts';
+import { tempDirectory } from '../../support/temp.ts';
 
 const directory = tempDirectory('apply');
 

@@ -2,12 +2,12 @@
 // Scenario files: reading returns what was written, and errors name the field.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { drawSchedule } from '../../scenarios/engine/sim/draw-schedule.ts';
-import { drawOptions } from '../../scenarios/engine/sim/options.ts';
-import { parseScenario, printScenario } from '../../scenarios/engine/sim/scenario-file.ts';
-import type { Step } from '../../scenarios/engine/sim/schedule.ts';
-import { runSimulation } from '../../scenarios/engine/sim/simulation.ts';
-import { VedetteError } from '../../src/core/errors.ts';
+import { drawSchedule } from '../../../scenarios/engine/sim/draw-schedule.ts';
+import { drawOptions } from '../../../scenarios/engine/sim/options.ts';
+import { parseScenario, printScenario } from '../../../scenarios/engine/sim/scenario-file.ts';
+import type { Step } from '../../../scenarios/engine/sim/schedule.ts';
+import { runSimulation } from '../../../scenarios/engine/sim/simulation.ts';
+import { VedetteError } from '../../../src/core/base/errors.ts';
 
 test('reading a file returns the run that was written', () => {
   for (let seed = 1; seed <= 25; seed++) {

@@ -5,9 +5,9 @@ import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { loadScenario } from '../../scenarios/engine/run-files.ts';
-import { simulate } from '../../scenarios/engine/world/simulate.ts';
-import { assertPasses, scenarioFiles } from '../support/scenario-files.ts';
+import { loadScenario } from '../../../scenarios/engine/run-files.ts';
+import { simulate } from '../../../scenarios/engine/world/simulate.ts';
+import { assertPasses, scenarioFiles } from '../../support/scenario-files.ts';
 
 const files = await scenarioFiles();
 

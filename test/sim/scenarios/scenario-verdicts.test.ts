@@ -3,10 +3,10 @@
 // Scenarios that must not pass: each shows that an expectation can fail, and that the report gives the right reason.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type Scenario, scenario } from '../../scenarios/engine/format/scenario.ts';
-import { junitXml, type Report } from '../../scenarios/engine/run/report.ts';
-import { createTimeline } from '../../scenarios/engine/run/timeline.ts';
-import { simulate } from '../../scenarios/engine/world/simulate.ts';
+import { type Scenario, scenario } from '../../../scenarios/engine/format/scenario.ts';
+import { junitXml, type Report } from '../../../scenarios/engine/run/report.ts';
+import { createTimeline } from '../../../scenarios/engine/run/timeline.ts';
+import { simulate } from '../../../scenarios/engine/world/simulate.ts';
 
 const read = (fields: object): Scenario =>
   scenario.read({ name: 'a test', for: '12s', workload: { hosts: 4, metrics: 2 }, ...fields }, []);

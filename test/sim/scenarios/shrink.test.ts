@@ -2,13 +2,13 @@
 // A failing run is reduced to a small one that fails in the same way.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { drawSchedule } from '../../scenarios/engine/sim/draw-schedule.ts';
-import { fuzzSeed } from '../../scenarios/engine/sim/fuzz/fuzz-seed.ts';
-import { drawOptions } from '../../scenarios/engine/sim/options.ts';
-import { replay } from '../../scenarios/engine/sim/replay.ts';
-import { parseScenario } from '../../scenarios/engine/sim/scenario-file.ts';
-import type { Step } from '../../scenarios/engine/sim/schedule.ts';
-import { type Candidate, shrink } from '../../scenarios/engine/sim/fuzz/shrink.ts';
+import { drawSchedule } from '../../../scenarios/engine/sim/draw-schedule.ts';
+import { fuzzSeed } from '../../../scenarios/engine/sim/fuzz/fuzz-seed.ts';
+import { drawOptions } from '../../../scenarios/engine/sim/options.ts';
+import { replay } from '../../../scenarios/engine/sim/replay.ts';
+import { parseScenario } from '../../../scenarios/engine/sim/scenario-file.ts';
+import type { Step } from '../../../scenarios/engine/sim/schedule.ts';
+import { type Candidate, shrink } from '../../../scenarios/engine/sim/fuzz/shrink.ts';
 
 function large(): Candidate {
   const options = drawOptions(3);

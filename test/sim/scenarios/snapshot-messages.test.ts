@@ -1,14 +1,14 @@
 // Messages on snapshot streams arrive in their own turn of the process, and are points at which it can crash.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createSnapshotDisk } from '../../scenarios/engine/sim/storage/process-snapshots.ts';
-import { type BrokerId, type ClusterId, shardGroup } from '../../src/core/ids.ts';
-import { encodeHeader } from '../../src/actors/stores/snapshots/header.ts';
-import { createClockView } from '../../src/streams/clock-view.ts';
-import { createMemoryWirePair } from '../../src/streams/memory-wire.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import type { SnapshotMessage } from '../../src/streams/snapshot-message.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { createSnapshotDisk } from '../../../scenarios/engine/sim/storage/process-snapshots.ts';
+import { type BrokerId, type ClusterId, shardGroup } from '../../../src/core/base/ids.ts';
+import { encodeHeader } from '../../../src/actors/base/stores/snapshots/header.ts';
+import { createClockView } from '../../../src/streams/time/clock-view.ts';
+import { createMemoryWirePair } from '../../../src/streams/memory-wire.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import type { SnapshotMessage } from '../../../src/streams/snapshot-message.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 const id = (name: string) => name as BrokerId;
 

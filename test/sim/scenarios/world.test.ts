@@ -1,15 +1,15 @@
 // Tests the simulated network and disk. If they had fewer faults than they claim, they would hide bugs.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createLatency } from '../../scenarios/engine/sim/storage/latency.ts';
-import { createNetwork, type LinkFault } from '../../scenarios/engine/sim/network.ts';
-import { type DiskOptions, drawOptions, faultKinds, type NetworkOptions } from '../../scenarios/engine/sim/options.ts';
-import { parseSeeds } from '../../scenarios/engine/sim/report.ts';
-import { type LinkChange, plainLink } from '../../scenarios/engine/sim/schedule.ts';
-import { createSimDisk } from '../../scenarios/engine/sim/storage/sim-disk.ts';
-import { createTrace } from '../../scenarios/engine/sim/trace.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { createLatency } from '../../../scenarios/engine/sim/storage/latency.ts';
+import { createNetwork, type LinkFault } from '../../../scenarios/engine/sim/network.ts';
+import { type DiskOptions, drawOptions, faultKinds, type NetworkOptions } from '../../../scenarios/engine/sim/options.ts';
+import { parseSeeds } from '../../../scenarios/engine/sim/report.ts';
+import { type LinkChange, plainLink } from '../../../scenarios/engine/sim/schedule.ts';
+import { createSimDisk } from '../../../scenarios/engine/sim/storage/sim-disk.ts';
+import { createTrace } from '../../../scenarios/engine/sim/trace.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 // ---------------------------------------------------------------- network
 

@@ -2,17 +2,17 @@
 // Queries over memory and history of a whole cluster, on virtual time. Its memory holds only a small part of what was sent.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { parseFunction } from '../../src/core/compute/functions.ts';
-import { describeError } from '../../src/core/errors.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { bruteForce, type Sample } from '../support/brute-force.ts';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import { settled } from '../support/settled.ts';
-import { CALL } from '../support/calls.ts';
-import { breakHistoryDisk, storedParts } from '../support/stored-parts.ts';
+import { parseFunction } from '../../../src/core/data/compute/functions.ts';
+import { describeError } from '../../../src/core/base/errors.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { bruteForce, type Sample } from '../../support/brute-force.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import { settled } from '../../support/settled.ts';
+import { CALL } from '../../support/calls.ts';
+import { breakHistoryDisk, storedParts } from '../../support/stored-parts.ts';
 
 const { AggregateRequest, MetricsRequest } = vedette.v1;
 const test = suite('history of a cluster');

@@ -3,16 +3,16 @@
 import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { World, WorldOptions } from '../../scenarios/engine/world/world.ts';
-import { describeError, unavailable, type VedetteError } from '../../src/core/errors.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { prometheus, vedette } from '../../src/core/proto.ts';
-import { DAY_MS, HOUR_MS } from '../../src/core/units.ts';
-import { door, firing, promql, write } from '../support/exporters.ts';
-import { allReady, answerOf, listHosts } from '../support/scenes.ts';
-import { CALL } from '../support/calls.ts';
-import { storedParts } from '../support/stored-parts.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { World, WorldOptions } from '../../../scenarios/engine/world/world.ts';
+import { describeError, unavailable, type VedetteError } from '../../../src/core/base/errors.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { prometheus, vedette } from '../../../src/core/data/proto/proto.ts';
+import { DAY_MS, HOUR_MS } from '../../../src/core/base/text/units.ts';
+import { door, firing, promql, write } from '../../support/exporters.ts';
+import { allReady, answerOf, listHosts } from '../../support/scenes.ts';
+import { CALL } from '../../support/calls.ts';
+import { storedParts } from '../../support/stored-parts.ts';
 
 const test = suite('import');
 

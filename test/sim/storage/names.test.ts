@@ -3,12 +3,12 @@
 import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { opentelemetry, prometheus } from '../../src/core/proto.ts';
-import { allReady, answerOf, listHosts, started } from '../support/scenes.ts';
-import { storedParts } from '../support/stored-parts.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { opentelemetry, prometheus } from '../../../src/core/data/proto/proto.ts';
+import { allReady, answerOf, listHosts, started } from '../../support/scenes.ts';
+import { storedParts } from '../../support/stored-parts.ts';
 
 const { ExportMetricsServiceRequest, ExportMetricsServiceResponse } = opentelemetry.proto.collector.metrics.v1;
 

@@ -2,10 +2,10 @@
 import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { prometheus, vedette } from '../../src/core/proto.ts';
-import { answerOf, listHosts, started } from '../support/scenes.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { prometheus, vedette } from '../../../src/core/data/proto/proto.ts';
+import { answerOf, listHosts, started } from '../../support/scenes.ts';
 
 const test = suite('odd inputs');
 type Labels = Record<string, string>;

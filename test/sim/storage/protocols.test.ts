@@ -3,13 +3,13 @@
 import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import { unavailable, type VedetteError } from '../../src/core/errors.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { opentelemetry, prometheus, type vedette } from '../../src/core/proto.ts';
-import { reportFromRemoteWrite } from '../support/remote-write.ts';
-import { allReady, answerOf, listHosts, readRows, startAgent, started, stopSettled } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import { unavailable, type VedetteError } from '../../../src/core/base/errors.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { opentelemetry, prometheus, type vedette } from '../../../src/core/data/proto/proto.ts';
+import { reportFromRemoteWrite } from '../../support/remote-write.ts';
+import { allReady, answerOf, listHosts, readRows, startAgent, started, stopSettled } from '../../support/scenes.ts';
 
 const { ExportMetricsServiceRequest, ExportMetricsServiceResponse } = opentelemetry.proto.collector.metrics.v1;
 

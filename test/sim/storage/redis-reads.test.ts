@@ -2,13 +2,13 @@
 // Rows and aggregates of a cluster with `?read=redis`. Redis keeps rows for 15 minutes.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { World, WorldOptions } from '../../scenarios/engine/world/world.ts';
-import type { BrokerId, HostId } from '../../src/core/ids.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { STALE } from '../../src/core/series/sample-record.ts';
-import { hostRows, sampleRecord } from '../support/rows.ts';
-import { allReady, answerOf, commit, startSubscriber } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { World, WorldOptions } from '../../../scenarios/engine/world/world.ts';
+import type { BrokerId, HostId } from '../../../src/core/base/ids.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { STALE } from '../../../src/core/data/series/sample-record.ts';
+import { hostRows, sampleRecord } from '../../support/rows.ts';
+import { allReady, answerOf, commit, startSubscriber } from '../../support/scenes.ts';
 
 const MINUTE = 60_000;
 const NOW = Date.UTC(2026, 11, 17, 12, 30);

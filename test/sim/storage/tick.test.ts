@@ -3,15 +3,15 @@
 import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { World } from '../../scenarios/engine/world/world.ts';
-import { openEndMark } from '../../src/actors/stores/log/end-mark.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { prometheus, vedette } from '../../src/core/proto.ts';
-import type { Clock } from '../../src/streams/clock.ts';
-import { repeat } from '../../src/streams/repeat.ts';
-import { allReady, readRows, startAgent, stopSettled } from '../support/scenes.ts';
+import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { World } from '../../../scenarios/engine/world/world.ts';
+import { openEndMark } from '../../../src/actors/base/stores/log/end-mark.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { prometheus, vedette } from '../../../src/core/data/proto/proto.ts';
+import type { Clock } from '../../../src/streams/time/clock.ts';
+import { repeat } from '../../../src/streams/time/repeat.ts';
+import { allReady, readRows, startAgent, stopSettled } from '../../support/scenes.ts';
 
 const test = suite('tick');
 const TICKS = 1_000 / limits.tick.everyMs;

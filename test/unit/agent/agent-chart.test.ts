@@ -1,11 +1,11 @@
 // The chart of an agent's connection to the cluster, event by event.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { type AgentContext, type AgentEffect, type AgentEvent, agentMachine } from '../../src/machines/agent.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { statePaths } from '../../src/streams/transition.ts';
-import { runMachine, type Untimed } from '../../src/streams/run-machine.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { type AgentContext, type AgentEffect, type AgentEvent, agentMachine } from '../../../src/machines/agent.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { statePaths } from '../../../src/streams/charts/transition.ts';
+import { runMachine, type Untimed } from '../../../src/streams/charts/run-machine.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 type TestEvent = Untimed<AgentEvent>;
 

@@ -1,11 +1,11 @@
 // Which broker gets a call: an agent's choice, and forwarding to the leader.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { createAnyBroker } from '../../src/actors/agent/any-broker.ts';
-import { createLeader } from '../../src/actors/api/leader.ts';
-import { clientOf } from '../../src/actors/api/monitor-client.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { CALL } from '../support/calls.ts';
+import { createAnyBroker } from '../../../src/actors/agent/link/any-broker.ts';
+import { createLeader } from '../../../src/actors/base/api/leader.ts';
+import { clientOf } from '../../../src/actors/base/api/monitor-client.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { CALL } from '../../support/calls.ts';
 
 test('an agent leaves a broker that fails, and stays with one that works', async () => {
   const anyBroker = createAnyBroker({ broker: () => 'b', brokers: ['a', 'b', 'c'], clients: (address) => address });

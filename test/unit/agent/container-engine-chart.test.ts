@@ -4,10 +4,10 @@ import {
   type ContainerEngineEffect,
   type ContainerEngineEvent,
   containerEngineMachine,
-} from '../../src/machines/container-engine.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { runMachine, type Untimed } from '../../src/streams/run-machine.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+} from '../../../src/machines/container-engine.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { runMachine, type Untimed } from '../../../src/streams/charts/run-machine.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 /** An event, or milliseconds that pass; then the effects. */
 type Row = readonly [Untimed<ContainerEngineEvent> | number, ...string[]];

@@ -3,15 +3,15 @@
 import { mkdirSync, rmdirSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type ContainerWatcher, watchEngines } from '../../src/actors/agent/containers/containers.ts';
-import type { EngineStart } from '../../src/actors/agent/containers/engine.ts';
-import '../../src/actors/agent/containers/watch-engine.ts';
-import { parseContainer } from '../../src/core/containers/docker-api.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { createMemoryEngine, SECRET } from '../support/memory-engine.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { until } from '../support/until.ts';
+import { type ContainerWatcher, watchEngines } from '../../../src/actors/agent/watch/containers/containers.ts';
+import type { EngineStart } from '../../../src/actors/agent/watch/containers/engine.ts';
+import '../../../src/actors/agent/watch/containers/watch-engine.ts';
+import { parseContainer } from '../../../src/core/host/containers/docker-api.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { createMemoryEngine, SECRET } from '../../support/memory-engine.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { until } from '../../support/until.ts';
 
 const test = suite('containers');
 const COMPOSE = { 'com.docker.compose.project': 'shop', 'com.docker.compose.service': 'web' };

@@ -1,12 +1,12 @@
-// What `vedette read-disks` makes of the answers of smartctl and dmsetup. sim/scripts-and-disks.test.ts has the alerts.
+// What `vedette read-disks` makes of the answers of smartctl and dmsetup. sim/agent/scripts-and-disks.test.ts has the alerts.
 import { rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { disksPage } from '../../src/actors/agent/disks/disks-page.ts';
-import { limits } from '../../src/core/limits.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { ataDisk, attribute, fakeDisks, smartctlError, withPending, withReplaced } from '../support/fake-disks.ts';
-import { tempDirectory } from '../support/temp.ts';
+import { disksPage } from '../../../src/actors/agent/watch/disks/disks-page.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { ataDisk, attribute, fakeDisks, smartctlError, withPending, withReplaced } from '../../support/fake-disks.ts';
+import { tempDirectory } from '../../support/temp.ts';
 
 const test = suite('disks');
 const ASLEEP = smartctlError('Device is in STANDBY mode, exit(2)');

@@ -2,9 +2,9 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { hostFacts } from '../../src/actors/agent/host/system.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { tempDirectory } from '../support/temp.ts';
+import { hostFacts } from '../../../src/actors/agent/watch/host/system.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { tempDirectory } from '../../support/temp.ts';
 
 /** The file is behind an absolute link, which must not lead out of the root. */
 function distributionOf(text: string | null): string | undefined {

@@ -1,9 +1,9 @@
 // Which lines of a long last run an alert gets.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { limits } from '../../src/core/limits.ts';
-import { parseJournal } from '../../src/core/log-lines/journal.ts';
-import { lastLines } from '../../src/core/log-lines/lines.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { parseJournal } from '../../../src/core/host/log-lines/journal.ts';
+import { lastLines } from '../../../src/core/host/log-lines/lines.ts';
 
 const test = suite('journal lines');
 const UNIT = 'shop.service';

@@ -2,15 +2,15 @@
 import { strict as assert } from 'node:assert';
 import { setImmediate } from 'node:timers/promises';
 import { test } from 'uvu';
-import type { PageOptions } from '../../src/actors/agent/scrape/config-ports.ts';
-import { watchConfig } from '../../src/actors/agent/scrape/config-targets.ts';
-import type { ScrapedTarget } from '../../src/actors/agent/scrape/running-target.ts';
-import { ACCOUNT_DIRECTORY } from '../../src/core/kubernetes/kubeconfig.ts';
-import { joinProblems, splitProblems } from '../../src/core/scrape-targets/problem-lines.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { memoryConfigFiles } from '../support/config-files.ts';
-import { accountFiles, createMockApiServer, POD_ENVIRONMENT } from '../support/mock-api-server.ts';
-import { until } from '../support/until.ts';
+import type { PageOptions } from '../../../src/actors/agent/watch/scrape/config-ports.ts';
+import { watchConfig } from '../../../src/actors/agent/watch/scrape/config-targets.ts';
+import type { ScrapedTarget } from '../../../src/actors/agent/watch/scrape/running-target.ts';
+import { ACCOUNT_DIRECTORY } from '../../../src/core/host/kubernetes/kubeconfig.ts';
+import { joinProblems, splitProblems } from '../../../src/core/host/scrape-targets/problem-lines.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { memoryConfigFiles } from '../../support/config-files.ts';
+import { accountFiles, createMockApiServer, POD_ENVIRONMENT } from '../../support/mock-api-server.ts';
+import { until } from '../../support/until.ts';
 
 const FILE = '/etc/prometheus.yml';
 const CONFIG = `
@@ -93,7 +93,7 @@ function scene(config = CONFIG) {
       for (let left = ms; left > 0; left -= 100) {
         await setImmediate(clock.advance(100));
         // A new source waits for this, too.
-        await import('../../src/actors/agent/kubernetes/source.ts');
+        await import('../../../src/actors/agent/watch/kubernetes/source.ts');
       }
     },
     /** The options of a scrape by this monitor. */

@@ -1,7 +1,7 @@
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { roundTo } from '../../src/core/decimals.ts';
-import { cpuUtilization, parseStat } from '../../src/core/linux-proc.ts';
+import { roundTo } from '../../../src/core/base/text/decimals.ts';
+import { cpuUtilization, parseStat } from '../../../src/core/data/linux/linux-proc.ts';
 
 const test = suite('linux /proc');
 

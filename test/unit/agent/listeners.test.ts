@@ -2,14 +2,14 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type Answer, type Served, watchCertificates } from '../../src/actors/agent/certificates/watch-certificates.ts';
-import { followWebServers } from '../../src/actors/agent/certificates/web-servers.ts';
-import { watchNetworks } from '../../src/actors/agent/connections/networks.ts';
-import { watchListeners } from '../../src/actors/agent/connections/watch-listeners.ts';
-import { counterFileAt } from '../../src/actors/agent/host/counter-file.ts';
-import type { Running } from '../../src/actors/agent/programs/watch-limits.ts';
-import { parseTcpSockets } from '../../src/core/waits/network-tables.ts';
-import { fakeHost, NOW } from '../support/fake-host.ts';
+import { type Answer, type Served, watchCertificates } from '../../../src/actors/agent/watch/certificates/watch-certificates.ts';
+import { followWebServers } from '../../../src/actors/agent/watch/certificates/web-servers.ts';
+import { watchNetworks } from '../../../src/actors/agent/watch/connections/networks.ts';
+import { watchListeners } from '../../../src/actors/agent/watch/connections/watch-listeners.ts';
+import { counterFileAt } from '../../../src/actors/agent/watch/host/counter-file.ts';
+import type { Running } from '../../../src/actors/agent/watch/programs/watch-limits.ts';
+import { parseTcpSockets } from '../../../src/core/host/waits/network-tables.ts';
+import { fakeHost, NOW } from '../../support/fake-host.ts';
 
 const DAY = 86_400_000;
 const LOOPBACK = '0100007F';

@@ -5,12 +5,12 @@ import { Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Engine, LogPart } from '../../src/actors/agent/containers/engine.ts';
-import { countLogs, type Report } from '../../src/actors/agent/log-counts/count-logs.ts';
-import { watchCounts } from '../../src/actors/agent/log-counts/watch-counts.ts';
-import type { LogLine } from '../../src/core/log-counts.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { tempDirectory } from '../support/temp.ts';
+import type { Engine, LogPart } from '../../../src/actors/agent/watch/containers/engine.ts';
+import { countLogs, type Report } from '../../../src/actors/agent/watch/log-counts/count-logs.ts';
+import { watchCounts } from '../../../src/actors/agent/watch/log-counts/watch-counts.ts';
+import type { LogLine } from '../../../src/core/host/log-counts.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { tempDirectory } from '../../support/temp.ts';
 
 const test = suite('log counts');
 const ID = 'a'.repeat(64);

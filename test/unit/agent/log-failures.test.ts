@@ -1,12 +1,12 @@
 // New kinds of failure: which lines count, when the agent tells them, and which alerts get their lines.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { watchLogFailures } from '../../src/actors/agent/log-failures/watch-log-failures.ts';
-import { alertFromProto } from '../../src/core/alerts/alert-log.ts';
-import { limits } from '../../src/core/limits.ts';
-import { createFailureCounter } from '../../src/core/log-failures/failure-counter.ts';
-import { templateOf } from '../../src/core/log-failures/template.ts';
-import { createExcerpts } from '../../src/core/log-lines/excerpts.ts';
+import { watchLogFailures } from '../../../src/actors/agent/watch/log-failures/watch-log-failures.ts';
+import { alertFromProto } from '../../../src/core/alerts/alert-log.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { createFailureCounter } from '../../../src/core/host/log-failures/failure-counter.ts';
+import { templateOf } from '../../../src/core/host/log-failures/template.ts';
+import { createExcerpts } from '../../../src/core/alerts/causes/excerpts.ts';
 
 const REFUSED = 'secret job failed: connection refused';
 const lineOf = (text: string, unit = 'user-api.service') => ({

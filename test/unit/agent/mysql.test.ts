@@ -1,14 +1,14 @@
-// The parts of the reader of MySQL that a real server shows only slowly, or not at all. test/integration/mysql.test.ts has MariaDB.
+// The parts of the reader of MySQL that a real server shows only slowly, or not at all. test/integration/agent/mysql.test.ts has MariaDB.
 import { createHash, generateKeyPairSync, privateDecrypt } from 'node:crypto';
 import { Duplex } from 'node:stream';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Access, KnownService, Refusal } from '../../src/actors/agent/services/reader.ts';
-import { mysql } from '../../src/actors/agent/services/readers/mysql.ts';
-import { mysqlOptions } from '../../src/core/services/mysql-options.ts';
-import { addChannels } from '../../src/core/services/mysql-page.ts';
-import { MysqlTroubles, type Reading } from '../../src/core/services/mysql-troubles.ts';
-import { Page } from '../../src/core/services/page.ts';
+import type { Access, KnownService, Refusal } from '../../../src/actors/agent/watch/services/reader.ts';
+import { mysql } from '../../../src/actors/agent/watch/services/readers/mysql.ts';
+import { mysqlOptions } from '../../../src/core/host/services/mysql-options.ts';
+import { addChannels } from '../../../src/core/host/services/mysql-page.ts';
+import { MysqlTroubles, type Reading } from '../../../src/core/host/services/mysql-troubles.ts';
+import { Page } from '../../../src/core/host/services/page.ts';
 
 test('the port and the socket come from the arguments, and from the groups of the server in its files', () => {
   const texts: Record<string, string> = {

@@ -1,20 +1,20 @@
-// The page of --node-metrics for a made-up host. test/integration/node-exporter.test.ts compares that of this host with node_exporter's.
+// The page of --node-metrics for a made-up host. test/integration/agent/node-exporter.test.ts compares that of this host with node_exporter's.
 import { mkdirSync, rmSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createNodePage, type NodePagePorts } from '../../src/actors/agent/node-metrics/node-page.ts';
-import { nodeMetricsOf } from '../../src/actors/agent/node-metrics/node-target.ts';
-import { preferExporter } from '../../src/actors/agent/node-metrics/prefer-exporter.ts';
-import type { ScrapedTarget } from '../../src/actors/agent/scrape/running-target.ts';
-import { createThreadReads } from '../../src/actors/stores/isolated-reads.ts';
-import { present } from '../../src/core/assert.ts';
-import { parseContainer } from '../../src/core/containers/docker-api.ts';
-import type { HostId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { nodeMetricsHint } from '../../src/core/prometheus/node-series.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { collectorOf, ETH0, fakeHost, namesOf, STAT } from '../support/fake-host.ts';
-import { until } from '../support/until.ts';
+import { createNodePage, type NodePagePorts } from '../../../src/actors/agent/watch/node-metrics/node-page.ts';
+import { nodeMetricsOf } from '../../../src/actors/agent/watch/node-metrics/node-target.ts';
+import { preferExporter } from '../../../src/actors/agent/watch/node-metrics/prefer-exporter.ts';
+import type { ScrapedTarget } from '../../../src/actors/agent/watch/scrape/running-target.ts';
+import { createThreadReads } from '../../../src/actors/base/stores/disk/isolated-reads.ts';
+import { present } from '../../../src/core/base/assert.ts';
+import { parseContainer } from '../../../src/core/host/containers/docker-api.ts';
+import type { HostId } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { nodeMetricsHint } from '../../../src/core/data/prometheus/node-series.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { collectorOf, ETH0, fakeHost, namesOf, STAT } from '../../support/fake-host.ts';
+import { until } from '../../support/until.ts';
 
 const test = suite('node metrics');
 const HOST = 'web-1' as HostId;

@@ -1,12 +1,12 @@
 // The real collector with a fake /proc and /sys, whose files may appear and disappear.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { readInBackground } from '../../src/actors/agent/host/less-often.ts';
-import type { Sample } from '../../src/actors/agent/collector.ts';
-import { hostMetrics } from '../../src/core/host-metrics.ts';
-import { collectorOf, DISK, ETH0, fakeHost, namesOf, NOW, STAT, valuesBySeries } from '../support/fake-host.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { until } from '../support/until.ts';
+import { readInBackground } from '../../../src/actors/agent/watch/host/less-often.ts';
+import type { Sample } from '../../../src/actors/agent/collector.ts';
+import { hostMetrics } from '../../../src/core/data/model/host-metrics.ts';
+import { collectorOf, DISK, ETH0, fakeHost, namesOf, NOW, STAT, valuesBySeries } from '../../support/fake-host.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { until } from '../../support/until.ts';
 
 const test = suite('proc collector');
 

@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import { renameSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Sample } from '../../src/actors/agent/collector.ts';
-import { collectorOf, fakeHost, NOW } from '../support/fake-host.ts';
-import { until } from '../support/until.ts';
+import type { Sample } from '../../../src/actors/agent/collector.ts';
+import { collectorOf, fakeHost, NOW } from '../../support/fake-host.ts';
+import { until } from '../../support/until.ts';
 
 /** The series as `LABEL…=VALUE`. */
 const valuesOf = ({ series, values }: Sample, name: string): string[] =>

@@ -2,12 +2,12 @@
 import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Sample } from '../../src/actors/agent/collector.ts';
-import type { ProcCollectorPorts } from '../../src/actors/agent/proc-collector.ts';
-import { limits } from '../../src/core/limits.ts';
-import { placeName, PROGRAM_NAME } from '../../src/core/programs/program.ts';
-import { collectorOf, fakeHost, NOW, STAT, valuesBySeries } from '../support/fake-host.ts';
-import { until } from '../support/until.ts';
+import type { Sample } from '../../../src/actors/agent/collector.ts';
+import type { ProcCollectorPorts } from '../../../src/actors/agent/proc-collector.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { placeName, PROGRAM_NAME } from '../../../src/core/data/model/program.ts';
+import { collectorOf, fakeHost, NOW, STAT, valuesBySeries } from '../../support/fake-host.ts';
+import { until } from '../../support/until.ts';
 
 const test = suite('programs');
 const MIB = 2 ** 20;

@@ -1,16 +1,16 @@
 // What vedette says about a prometheus.yml, and where it differs between Prometheus 2 and 3.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { loadConfig, md5 } from '../../src/actors/agent/scrape/load-config.ts';
-import { present } from '../../src/core/assert.ts';
-import { limits } from '../../src/core/limits.ts';
-import { prometheus } from '../../src/core/proto.ts';
-import { KnownSeries } from '../../src/core/protocols/scrape/known-series.ts';
-import { Scrape } from '../../src/core/protocols/scrape/scrape.ts';
-import { proxyFor } from '../../src/core/scrape-targets/http-settings.ts';
-import { targetOf } from '../../src/core/scrape-targets/target.ts';
-import { finish } from '../../src/core/work.ts';
-import { memoryConfigFiles } from '../support/config-files.ts';
+import { loadConfig, md5 } from '../../../src/actors/agent/watch/scrape/load-config.ts';
+import { present } from '../../../src/core/base/assert.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { prometheus } from '../../../src/core/data/proto/proto.ts';
+import { KnownSeries } from '../../../src/core/data/protocols/scrape/known-series.ts';
+import { Scrape } from '../../../src/core/data/protocols/scrape/scrape.ts';
+import { proxyFor } from '../../../src/core/host/scrape-targets/http-settings.ts';
+import { targetOf } from '../../../src/core/host/scrape-targets/target.ts';
+import { finish } from '../../../src/core/base/work.ts';
+import { memoryConfigFiles } from '../../support/config-files.ts';
 
 const load = (text: string, version: 2 | 3 = 2, others = {}) =>
   loadConfig({

@@ -3,11 +3,11 @@
 import { strict as assert } from 'node:assert';
 import { setImmediate } from 'node:timers/promises';
 import { test } from 'uvu';
-import { watchConfig } from '../../src/actors/agent/scrape/config-targets.ts';
-import type { ScrapedTarget } from '../../src/actors/agent/scrape/running-target.ts';
-import { limits } from '../../src/core/limits.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { memoryConfigFiles } from '../support/config-files.ts';
+import { watchConfig } from '../../../src/actors/agent/watch/scrape/config-targets.ts';
+import type { ScrapedTarget } from '../../../src/actors/agent/watch/scrape/running-target.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { memoryConfigFiles } from '../../support/config-files.ts';
 
 const FILE = '/etc/prometheus.yml';
 const GOOD = { static_configs: [{ targets: ['good:1'] }] };

@@ -1,11 +1,11 @@
 // What an agent makes of the pages of a service.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { limits } from '../../src/core/limits.ts';
-import { prometheus } from '../../src/core/proto.ts';
-import { KnownSeries } from '../../src/core/protocols/scrape/known-series.ts';
-import { Scrape, type ScrapeOptions } from '../../src/core/protocols/scrape/scrape.ts';
-import { finish } from '../../src/core/work.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { prometheus } from '../../../src/core/data/proto/proto.ts';
+import { KnownSeries } from '../../../src/core/data/protocols/scrape/known-series.ts';
+import { Scrape, type ScrapeOptions } from '../../../src/core/data/protocols/scrape/scrape.ts';
+import { finish } from '../../../src/core/base/work.ts';
 
 const NOW = 1_800_000_000_000;
 const STALE_MARKER = Buffer.from('020000000000f07f', 'hex');

@@ -1,20 +1,20 @@
-// The file of --scripts, the output of plugins, and real processes. sim/scripts-and-disks.test.ts has the alerts.
+// The file of --scripts, the output of plugins, and real processes. sim/agent/scripts-and-disks.test.ts has the alerts.
 import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { startScripts } from '../../src/actors/agent/scripts/run-scripts.ts';
-import { loadScripts } from '../../src/cli/common/scripts.ts';
-import { readYaml } from '../../src/cli/common/yaml.ts';
-import { present } from '../../src/core/assert.ts';
-import { limits } from '../../src/core/limits.ts';
-import { parsePluginOutput } from '../../src/core/scripts/plugin-output.ts';
-import { addFigure, resultOf } from '../../src/core/scripts/results.ts';
-import { parseScripts } from '../../src/core/scripts/script-file.ts';
-import { Page } from '../../src/core/services/page.ts';
-import { createRealClock } from '../../src/streams/real-clock.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { until } from '../support/until.ts';
+import { startScripts } from '../../../src/actors/agent/watch/scripts/run-scripts.ts';
+import { loadScripts } from '../../../src/cli/run/agent/scripts.ts';
+import { readYaml } from '../../../src/cli/common/files/yaml.ts';
+import { present } from '../../../src/core/base/assert.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { parsePluginOutput } from '../../../src/core/host/scripts/plugin-output.ts';
+import { addFigure, resultOf } from '../../../src/core/host/scripts/results.ts';
+import { parseScripts } from '../../../src/core/host/scripts/script-file.ts';
+import { Page } from '../../../src/core/host/services/page.ts';
+import { createRealClock } from '../../../src/streams/time/real-clock.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { until } from '../../support/until.ts';
 
 const test = suite('scripts');
 const file = { load: () => '', save() {} };

@@ -1,27 +1,27 @@
 // level: slow
 // watchdog: 180s
-// The services of a made-up /proc, with servers in memory and a virtual clock. test/integration/services.test.ts has the real ones.
+// The services of a made-up /proc, with servers in memory and a virtual clock. test/integration/agent/services.test.ts has the real ones.
 import { mkdirSync, rmSync, statSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { Duplex } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { KNOWN_SERVICES } from '../../src/actors/agent/services/known-services.ts';
-import type { PlannedService } from '../../src/actors/agent/services/plan.ts';
-import type { HttpAccess } from '../../src/actors/agent/services/reader.ts';
-import { TROUBLE_QUERIES } from '../../src/actors/agent/services/readers/postgresql-troubles.ts';
-import { rememberedIn } from '../../src/actors/agent/services/remembered.ts';
-import { RunningService } from '../../src/actors/agent/services/running-service.ts';
-import { readerOf } from '../../src/actors/agent/services/scan-host.ts';
-import { watchServices } from '../../src/actors/agent/services/watch-services.ts';
-import { isLoopbackHost, parseListeners } from '../../src/core/services/listeners.ts';
-import { ServiceDown } from '../../src/core/services/scrape-error.ts';
-import { parseServiceSettings } from '../../src/core/services/settings.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { until } from '../support/until.ts';
+import { KNOWN_SERVICES } from '../../../src/actors/agent/watch/services/known-services.ts';
+import type { PlannedService } from '../../../src/actors/agent/watch/services/plan.ts';
+import type { HttpAccess } from '../../../src/actors/agent/watch/services/reader.ts';
+import { TROUBLE_QUERIES } from '../../../src/actors/agent/watch/services/readers/postgresql-troubles.ts';
+import { rememberedIn } from '../../../src/actors/agent/watch/services/remembered.ts';
+import { RunningService } from '../../../src/actors/agent/watch/services/running-service.ts';
+import { readerOf } from '../../../src/actors/agent/watch/services/scan-host.ts';
+import { watchServices } from '../../../src/actors/agent/watch/services/watch-services.ts';
+import { isLoopbackHost, parseListeners } from '../../../src/core/host/services/listeners.ts';
+import { ServiceDown } from '../../../src/core/host/services/scrape-error.ts';
+import { parseServiceSettings } from '../../../src/core/host/services/settings.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { until } from '../../support/until.ts';
 
 await Promise.all(KNOWN_SERVICES.map(readerOf));
 const settingsOf = (text: string) => parseServiceSettings(text, KNOWN_SERVICES, isLoopbackHost);

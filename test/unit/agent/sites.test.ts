@@ -2,12 +2,12 @@
 // From access lines to the series that `requests-failing` and `requests-slow` read, and the agent's part of `check-slow`.
 import { strict as assert } from 'node:assert';
 import { suite } from 'uvu';
-import { createSlowness } from '../../src/actors/checks/slowness.ts';
-import { limits } from '../../src/core/limits.ts';
-import { parseAccessLine } from '../../src/core/sites/access-line.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { ACCESS_LINES, OTHER_LINES } from '../support/access-lines.ts';
-import { createSiteTraffic, HABITS, HARMLESS, OUTAGES, type Traffic, type Visit } from '../support/site-traffic.ts';
+import { createSlowness } from '../../../src/actors/agent/watch/checks/slowness.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { parseAccessLine } from '../../../src/core/host/sites/access-line.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { ACCESS_LINES, OTHER_LINES } from '../../support/access-lines.ts';
+import { createSiteTraffic, HABITS, HARMLESS, OUTAGES, type Traffic, type Visit } from '../../support/site-traffic.ts';
 
 const test = suite('sites');
 const DOWN: Traffic = { change: () => ({ status: 502 }) };

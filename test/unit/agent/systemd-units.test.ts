@@ -3,11 +3,11 @@
 import { mkdirSync, rmSync, symlinkSync, utimesSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type CounterFile, counterFileAt } from '../../src/actors/agent/host/counter-file.ts';
-import { watchErrors } from '../../src/actors/agent/units/watch-errors.ts';
-import { watchUnits } from '../../src/actors/agent/units/watch-units.ts';
-import type { Watcher } from '../../src/actors/agent/watcher.ts';
-import { tempDirectory } from '../support/temp.ts';
+import { type CounterFile, counterFileAt } from '../../../src/actors/agent/watch/host/counter-file.ts';
+import { watchErrors } from '../../../src/actors/agent/watch/units/watch-errors.ts';
+import { watchUnits } from '../../../src/actors/agent/watch/units/watch-units.ts';
+import type { Watcher } from '../../../src/actors/agent/watch/watcher.ts';
+import { tempDirectory } from '../../support/temp.ts';
 
 type Properties = Readonly<Record<string, string | number>>;
 /** The properties of a unit at a second. */

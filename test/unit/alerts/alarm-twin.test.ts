@@ -3,11 +3,11 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { SendAlerts } from '../../src/actors/alerts/sender.ts';
-import { createUnrecordedAlarm, NO_WRITES } from '../../src/actors/alerts/unrecorded-alarm.ts';
-import { twinAt } from '../../src/actors/transports/notifications/alarm-twin.ts';
-import { receiverKind } from '../../src/core/alerts/kinds.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import type { SendAlerts } from '../../../src/actors/alerts/send/sender.ts';
+import { createUnrecordedAlarm, NO_WRITES } from '../../../src/actors/alerts/send/unrecorded-alarm.ts';
+import { twinAt } from '../../../src/actors/transports/notifications/alarm-twin.ts';
+import { receiverKind } from '../../../src/core/alerts/kinds.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 const RECEIVERS = new Map(
   ['chat', 'pager'].map((name) => [name, receiverKind.read(name, { url: `http://${name}/` }, 1)]),

@@ -1,15 +1,15 @@
 // The likely cause of an alert, and what somebody who is woken reads.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type AgreedAlert, alertFromProto, alertKey } from '../../src/core/alerts/alert-log.ts';
-import { notificationOf, withCauses } from '../../src/core/alerts/batch.ts';
-import { builtInRules } from '../../src/core/alerts/built-in.ts';
-import { createDispatch } from '../../src/core/alerts/dispatch.ts';
-import { NO_TIES } from '../../src/core/alerts/inhibitions/ties.ts';
-import { payloadOf } from '../../src/core/alerts/messages/payloads.ts';
-import { parseReceiver } from '../../src/core/alerts/receiver.ts';
-import { tellingLine } from '../../src/core/log-lines/choose-lines.ts';
-import { parseUnitStates } from '../../src/core/systemd/unit-state.ts';
+import { type AgreedAlert, alertFromProto, alertKey } from '../../../src/core/alerts/alert-log.ts';
+import { notificationOf, withCauses } from '../../../src/core/alerts/send/batch.ts';
+import { builtInRules } from '../../../src/core/alerts/rules/built-in.ts';
+import { createDispatch } from '../../../src/core/alerts/send/dispatch.ts';
+import { NO_TIES } from '../../../src/core/alerts/inhibitions/ties.ts';
+import { payloadOf } from '../../../src/core/alerts/messages/payloads.ts';
+import { parseReceiver } from '../../../src/core/alerts/receivers/parse-receiver.ts';
+import { tellingLine } from '../../../src/core/host/log-lines/choose-lines.ts';
+import { parseUnitStates } from '../../../src/core/host/systemd/unit-state.ts';
 
 const test = suite('causes of alerts');
 const NOW = Date.UTC(2026, 0, 31, 2);

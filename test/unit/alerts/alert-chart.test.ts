@@ -1,9 +1,9 @@
 // The chart of an alert as a table: events, their times in seconds, and the states that they lead to.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type AlertEvent, type AlertInput, alertMachine } from '../../src/machines/alert.ts';
-import { type EvidenceEvent, evidenceMachine } from '../../src/machines/alert-evidence.ts';
-import { createStepper } from '../../src/streams/stepper.ts';
+import { type AlertEvent, type AlertInput, alertMachine } from '../../../src/machines/alert.ts';
+import { type EvidenceEvent, evidenceMachine } from '../../../src/machines/alert-evidence.ts';
+import { createStepper } from '../../../src/streams/charts/stepper.ts';
 
 const test = suite('the chart of an alert');
 

@@ -1,17 +1,17 @@
 // What happens to alerts when a service refuses them, is busy, or asks to wait.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { NotSent } from '../../src/actors/alerts/send-message.ts';
-import { createSender } from '../../src/actors/alerts/sender.ts';
-import { proxyFor } from '../../src/actors/transports/notifications/proxy.ts';
-import { failureOf } from '../../src/core/alerts/messages/answers.ts';
-import { warningsAboutReceiver } from '../../src/core/alerts/receiver-fields.ts';
-import { parseReceiver } from '../../src/core/alerts/receiver.ts';
-import { mailAddresses } from '../../src/core/alerts/receivers/email.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { notifiedAlert } from '../support/notified-alert.ts';
-import type { ReceiverKind } from '../../src/core/alerts/receivers/kind-names.ts';
-import type { Answer } from '../../src/core/alerts/receivers/kind.ts';
+import { NotSent } from '../../../src/actors/alerts/send/send-message.ts';
+import { createSender } from '../../../src/actors/alerts/send/sender.ts';
+import { proxyFor } from '../../../src/actors/transports/notifications/proxy.ts';
+import { failureOf } from '../../../src/core/alerts/messages/answers.ts';
+import { warningsAboutReceiver } from '../../../src/core/alerts/receivers/receiver-fields.ts';
+import { parseReceiver } from '../../../src/core/alerts/receivers/parse-receiver.ts';
+import { mailAddresses } from '../../../src/core/alerts/receivers/email.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { notifiedAlert } from '../../support/notified-alert.ts';
+import type { ReceiverKind } from '../../../src/core/alerts/receivers/kind-names.ts';
+import type { Answer } from '../../../src/core/alerts/receivers/kind.ts';
 
 const test = suite('delivery of alerts');
 const NOW = Date.UTC(2026, 0, 31);

@@ -1,11 +1,11 @@
 // A new leader must judge the end of an alert whose samples from the time of firing have expired.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createEvidence, type EvidencePorts, newSearch } from '../../src/actors/alerts/evidence.ts';
-import type { HostAnswer } from '../../src/actors/queries/fetch-hosts.ts';
-import { parseRule } from '../../src/core/alerts/rule.ts';
-import type { HostJob } from '../../src/core/host-jobs.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { createEvidence, type EvidencePorts, newSearch } from '../../../src/actors/alerts/judge/evidence.ts';
+import type { HostAnswer } from '../../../src/actors/query/queries/fetch-hosts.ts';
+import { parseRule } from '../../../src/core/alerts/rules/rule.ts';
+import type { HostJob } from '../../../src/core/data/model/host-jobs.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 const test = suite('alert evidence');
 const MINUTE = 60_000;

@@ -1,7 +1,7 @@
 // The table of `vedette alerts list`.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { stateText } from '../../src/cli/alerts/active.ts';
+import { stateText } from '../../../src/cli/manage/alerts/active.ts';
 
 test('the state of a held alert names the rule and the host of its cause, without the labels', () => {
   for (const [heldBy, shown] of [

@@ -1,18 +1,18 @@
 // Messages about alerts, in the form and length that each service accepts.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { alertFromProto, alertId, alertToProto, createAlertLog } from '../../src/core/alerts/alert-log.ts';
-import { builtInRules } from '../../src/core/alerts/built-in.ts';
-import { payloadOf } from '../../src/core/alerts/messages/payloads.ts';
-import { ABOUT_CLUSTER, type NotifiedAlert, toNotification } from '../../src/core/alerts/notification.ts';
-import { parseReceiver } from '../../src/core/alerts/receiver.ts';
-import { parseRule } from '../../src/core/alerts/rule.ts';
-import { ruleQuery } from '../../src/core/alerts/rule-query.ts';
-import { alertText } from '../../src/core/alerts/text.ts';
-import { parsePromql } from '../../src/core/promql/parse.ts';
-import { fc } from '../support/fast-check.ts';
-import { linkMark } from '../../src/core/alerts/link-mark.ts';
-import { notifiedAlert } from '../support/notified-alert.ts';
+import { alertFromProto, alertId, alertToProto, createAlertLog } from '../../../src/core/alerts/alert-log.ts';
+import { builtInRules } from '../../../src/core/alerts/rules/built-in.ts';
+import { payloadOf } from '../../../src/core/alerts/messages/payloads.ts';
+import { ABOUT_CLUSTER, type NotifiedAlert, toNotification } from '../../../src/core/alerts/messages/notification.ts';
+import { parseReceiver } from '../../../src/core/alerts/receivers/parse-receiver.ts';
+import { parseRule } from '../../../src/core/alerts/rules/rule.ts';
+import { ruleQuery } from '../../../src/core/alerts/rules/rule-query.ts';
+import { alertText } from '../../../src/core/alerts/rules/text.ts';
+import { parsePromql } from '../../../src/core/data/promql/parse.ts';
+import { fc } from '../../support/fast-check.ts';
+import { linkMark } from '../../../src/core/alerts/messages/link-mark.ts';
+import { notifiedAlert } from '../../support/notified-alert.ts';
 
 const test = suite('messages about alerts');
 

@@ -2,18 +2,18 @@
 // A night of samples, on a virtual clock: how often somebody would have been woken.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createEvaluator } from '../../src/actors/alerts/evaluator.ts';
-import type { Evidence } from '../../src/actors/alerts/evidence.ts';
-import { parseRule } from '../../src/core/alerts/rule.ts';
-import { parseSilence, type Silence } from '../../src/core/alerts/silence.ts';
-import { type ControlChange, createControlState, encodeControlEntry } from '../../src/core/control/control-state.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { type ClockView, createClockView } from '../../src/streams/clock-view.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { sleep } from '../../src/streams/sleep.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { NO_SAMPLES, routerWithoutReceivers } from '../support/alert-router.ts';
+import { createEvaluator } from '../../../src/actors/alerts/judge/evaluator.ts';
+import type { Evidence } from '../../../src/actors/alerts/judge/evidence.ts';
+import { parseRule } from '../../../src/core/alerts/rules/rule.ts';
+import { parseSilence, type Silence } from '../../../src/core/alerts/send/silence.ts';
+import { type ControlChange, createControlState, encodeControlEntry } from '../../../src/core/features/control/control-state.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { type ClockView, createClockView } from '../../../src/streams/time/clock-view.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { sleep } from '../../../src/streams/time/sleep.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { NO_SAMPLES, routerWithoutReceivers } from '../../support/alert-router.ts';
 
 const test = suite('a night');
 

@@ -1,10 +1,10 @@
 // What the agent learns about its host, so that the alerts of one outage can be tied together.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { addingUpWaits } from '../../src/actors/agent/services/readers/postgresql-troubles.ts';
-import { limits } from '../../src/core/limits.ts';
-import { mountpointOf, parseMounts } from '../../src/core/linux/mounts.ts';
-import { keepClosedPorts, parsePortUnits } from '../../src/core/systemd/port-units.ts';
+import { addingUpWaits } from '../../../src/actors/agent/watch/services/readers/postgresql-troubles.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { mountpointOf, parseMounts } from '../../../src/core/data/linux/mounts.ts';
+import { keepClosedPorts, parsePortUnits } from '../../../src/core/host/systemd/port-units.ts';
 
 const test = suite('what ties alerts');
 

@@ -1,15 +1,15 @@
 // Matchers in Alertmanager's syntax, the fallback receiver, and the warnings about selectors that do not do what they say.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { builtInRules } from '../../src/core/alerts/built-in.ts';
-import { isRoutedTo, parseRouting } from '../../src/core/alerts/routing.ts';
-import { parseRule } from '../../src/core/alerts/rule.ts';
-import { ofCluster } from '../../src/core/alerts/selection.ts';
-import { formWarnings, selectorWarnings } from '../../src/core/alerts/selection-warnings.ts';
-import { parseSilence, selectionOf } from '../../src/core/alerts/silence.ts';
-import { hostWarnings, ruleWarnings } from '../../src/core/alerts/warnings.ts';
-import { VedetteError } from '../../src/core/errors.ts';
-import { inStoredSpelling } from '../../src/core/other-spelling.ts';
+import { builtInRules } from '../../../src/core/alerts/rules/built-in.ts';
+import { isRoutedTo, parseRouting } from '../../../src/core/alerts/send/routing.ts';
+import { parseRule } from '../../../src/core/alerts/rules/rule.ts';
+import { ofCluster } from '../../../src/core/alerts/send/selection.ts';
+import { formWarnings, selectorWarnings } from '../../../src/core/alerts/send/selection-warnings.ts';
+import { parseSilence, selectionOf } from '../../../src/core/alerts/send/silence.ts';
+import { hostWarnings, ruleWarnings } from '../../../src/core/alerts/rules/warnings.ts';
+import { VedetteError } from '../../../src/core/base/errors.ts';
+import { inStoredSpelling } from '../../../src/core/data/model/other-spelling.ts';
 
 const test = suite('matchers');
 

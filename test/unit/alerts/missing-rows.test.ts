@@ -1,10 +1,10 @@
 // Which rules wait while the brokers delay rows.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { builtInRules } from '../../src/core/alerts/built-in.ts';
-import { firesOnMissingRows } from '../../src/core/alerts/parsed-query.ts';
-import type { Rule } from '../../src/core/alerts/rule.ts';
-import { parseRule, type RuleJson } from '../../src/core/alerts/rule.ts';
+import { builtInRules } from '../../../src/core/alerts/rules/built-in.ts';
+import { firesOnMissingRows } from '../../../src/core/alerts/rules/parsed-query.ts';
+import type { Rule } from '../../../src/core/alerts/rules/rule.ts';
+import { parseRule, type RuleJson } from '../../../src/core/alerts/rules/rule.ts';
 
 const TABLE: readonly (readonly [RuleJson, boolean])[] = [
   [{ promql: 'absent(node_load1{instance="db-1"})' }, true],

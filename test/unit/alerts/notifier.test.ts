@@ -1,21 +1,21 @@
 // The notifier and a receiver that answers in different ways, on a virtual clock.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createNotifier } from '../../src/actors/alerts/notifier.ts';
-import type { Outcome } from '../../src/actors/alerts/sender.ts';
-import { alertId } from '../../src/core/alerts/alert-log.ts';
-import { nextSentMs } from '../../src/core/alerts/alertmanager/groups.ts';
-import { parseRouteTree } from '../../src/core/alerts/alertmanager/route-tree.ts';
-import { createRouted } from '../../src/core/alerts/alertmanager/routed.ts';
-import { builtInRules } from '../../src/core/alerts/built-in.ts';
-import { createDispatch } from '../../src/core/alerts/dispatch.ts';
-import type { NotifiedAlert } from '../../src/core/alerts/notification.ts';
-import { parseReceiver } from '../../src/core/alerts/receiver.ts';
-import { type ControlChange, createControlState, encodeControlEntry } from '../../src/core/control/control-state.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import type { Receiver } from '../../src/core/alerts/receivers/receiver.ts';
+import { createNotifier } from '../../../src/actors/alerts/send/notifier.ts';
+import type { Outcome } from '../../../src/actors/alerts/send/sender.ts';
+import { alertId } from '../../../src/core/alerts/alert-log.ts';
+import { nextSentMs } from '../../../src/core/alerts/alertmanager/groups.ts';
+import { parseRouteTree } from '../../../src/core/alerts/alertmanager/route-tree.ts';
+import { createRouted } from '../../../src/core/alerts/alertmanager/routed.ts';
+import { builtInRules } from '../../../src/core/alerts/rules/built-in.ts';
+import { createDispatch } from '../../../src/core/alerts/send/dispatch.ts';
+import type { NotifiedAlert } from '../../../src/core/alerts/messages/notification.ts';
+import { parseReceiver } from '../../../src/core/alerts/receivers/parse-receiver.ts';
+import { type ControlChange, createControlState, encodeControlEntry } from '../../../src/core/features/control/control-state.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import type { Receiver } from '../../../src/core/alerts/receivers/receiver.ts';
 
 const test = suite('the notifier');
 const OTHER_URL = 'https://example.com/other';

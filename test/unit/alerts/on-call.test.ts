@@ -2,19 +2,19 @@
 // Who is on duty, and who is told of an alert over days and weeks. sim/on-call runs complete brokers.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createRouter } from '../../src/actors/alerts/routing-fields.ts';
-import { type Alert, alertFromProto, alertId, createAlertLog } from '../../src/core/alerts/alert-log.ts';
-import { createDispatch } from '../../src/core/alerts/dispatch.ts';
-import { receiverKind } from '../../src/core/alerts/kinds.ts';
-import { parseRotation, turnAt } from '../../src/core/alerts/on-call/rotation.ts';
-import { standingOf } from '../../src/core/alerts/on-call/standing.ts';
-import { nextMomentOf, wallText } from '../../src/core/alerts/on-call/wall-clock.ts';
-import { onCallWarnings } from '../../src/core/alerts/on-call/warnings.ts';
-import { parseRule } from '../../src/core/alerts/rule.ts';
-import { parseDocument } from '../../src/core/control/document-kind.ts';
-import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../src/core/units.ts';
-import { finish } from '../../src/core/work.ts';
-import { fc } from '../support/fast-check.ts';
+import { createRouter } from '../../../src/actors/alerts/judge/routing-fields.ts';
+import { type Alert, alertFromProto, alertId, createAlertLog } from '../../../src/core/alerts/alert-log.ts';
+import { createDispatch } from '../../../src/core/alerts/send/dispatch.ts';
+import { receiverKind } from '../../../src/core/alerts/kinds.ts';
+import { parseRotation, turnAt } from '../../../src/core/alerts/on-call/rotation.ts';
+import { standingOf } from '../../../src/core/alerts/on-call/standing.ts';
+import { nextMomentOf, wallText } from '../../../src/core/alerts/on-call/wall-clock.ts';
+import { onCallWarnings } from '../../../src/core/alerts/on-call/warnings.ts';
+import { parseRule } from '../../../src/core/alerts/rules/rule.ts';
+import { parseDocument } from '../../../src/core/features/control/document-kind.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/core/base/text/units.ts';
+import { finish } from '../../../src/core/base/work.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const test = suite('hours and rotations');
 

@@ -3,12 +3,12 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { emptyRuleFile, type RuleFile } from '../../src/actors/provisioning/rule-file.ts';
-import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
-import { readRuleFiles } from '../../src/cli/alerts/rule-files.ts';
-import { nameRules } from '../../src/actors/provisioning/rule-names.ts';
-import type { RuleJson } from '../../src/core/alerts/rule.ts';
-import { tempDirectory } from '../support/temp.ts';
+import { emptyRuleFile, type RuleFile } from '../../../src/actors/features/provisioning/rule-file.ts';
+import { parseRuleFile } from '../../../src/cli/manage/alerts/rule-file.ts';
+import { readRuleFiles } from '../../../src/cli/manage/alerts/rule-files.ts';
+import { nameRules } from '../../../src/actors/features/provisioning/rule-names.ts';
+import type { RuleJson } from '../../../src/core/alerts/rules/rule.ts';
+import { tempDirectory } from '../../support/temp.ts';
 
 const test = suite('rule files of Prometheus');
 

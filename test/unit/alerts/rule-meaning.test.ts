@@ -1,22 +1,22 @@
 // What a rule means, what it replaces, and how a changed built-in rule is stored.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createAlertDocuments, openAlertStores } from '../../src/actors/alerts/documents.ts';
-import type { DocumentPorts } from '../../src/actors/control/document-store.ts';
-import { planFor } from '../../src/actors/provisioning/plan-changes.ts';
-import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
-import { builtInRules } from '../../src/core/alerts/built-in.ts';
-import { NO_TIES, tiesOf } from '../../src/core/alerts/inhibitions/ties.ts';
-import { ruleKind } from '../../src/core/alerts/kinds.ts';
-import { isServiceDown } from '../../src/core/alerts/meaning.ts';
-import { replacementOf } from '../../src/core/alerts/replacement.ts';
-import { ruleJson } from '../../src/core/alerts/rule.ts';
-import { readRule, storedRule, writtenRule } from '../../src/core/alerts/stored-rule.ts';
-import type { Check } from '../../src/core/checks/check.ts';
-import { undecided, type Verdict } from '../../src/core/checks/vote.ts';
-import type { Feature } from '../../src/core/control/features.ts';
-import { parseRecordingRule } from '../../src/core/promql/recording-rule.ts';
-import { WHOLE_COPIES } from '../compatibility/whole-copies.ts';
+import { createAlertDocuments, openAlertStores } from '../../../src/actors/alerts/documents.ts';
+import type { DocumentPorts } from '../../../src/actors/cluster/control/document-store.ts';
+import { planFor } from '../../../src/actors/features/provisioning/plan-changes.ts';
+import { parseRuleFile } from '../../../src/cli/manage/alerts/rule-file.ts';
+import { builtInRules } from '../../../src/core/alerts/rules/built-in.ts';
+import { NO_TIES, tiesOf } from '../../../src/core/alerts/inhibitions/ties.ts';
+import { ruleKind } from '../../../src/core/alerts/kinds.ts';
+import { isServiceDown } from '../../../src/core/alerts/rules/meaning.ts';
+import { replacementOf } from '../../../src/core/alerts/rules/replacement.ts';
+import { ruleJson } from '../../../src/core/alerts/rules/rule.ts';
+import { readRule, storedRule, writtenRule } from '../../../src/core/alerts/rules/stored-rule.ts';
+import type { Check } from '../../../src/core/features/checks/check.ts';
+import { undecided, type Verdict } from '../../../src/core/features/checks/vote.ts';
+import type { Feature } from '../../../src/core/features/control/features.ts';
+import { parseRecordingRule } from '../../../src/core/alerts/rules/recording-rule.ts';
+import { WHOLE_COPIES } from '../../compatibility/whole-copies.ts';
 
 const test = suite('the meaning of rules');
 const allOn = () => true;

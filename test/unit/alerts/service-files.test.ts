@@ -3,12 +3,12 @@
 // The files in services/. `SERVICE=redis npm test -- service-files` plays the examples of only one, and prints its messages.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { SERVICE_METRICS } from '../../gen/services/metrics.ts';
-import { parseService, readServices } from '../../scripts/services/read.ts';
-import { builtInWords } from '../../src/core/alerts/built-in-words.ts';
-import { builtInRules } from '../../src/core/alerts/built-in.ts';
-import { parsePromql } from '../../src/core/promql/parse.ts';
-import { type Play, playExamples } from '../support/play-examples.ts';
+import { SERVICE_METRICS } from '../../../gen/services/metrics.ts';
+import { parseService, readServices } from '../../../scripts/services/read.ts';
+import { builtInWords } from '../../../src/core/alerts/rules/built-in-words.ts';
+import { builtInRules } from '../../../src/core/alerts/rules/built-in.ts';
+import { parsePromql } from '../../../src/core/data/promql/parse.ts';
+import { type Play, playExamples } from '../../support/play-examples.ts';
 
 const test = suite('files of services');
 const only = process.env['SERVICE'];

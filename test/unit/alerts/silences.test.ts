@@ -1,9 +1,9 @@
 // When a silence is in effect, and which alerts it selects.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { ofCluster } from '../../src/core/alerts/selection.ts';
-import { isInEffect, parseSilence, type Silence, silencer, windowOf } from '../../src/core/alerts/silence.ts';
-import { VedetteError } from '../../src/core/errors.ts';
+import { ofCluster } from '../../../src/core/alerts/send/selection.ts';
+import { isInEffect, parseSilence, type Silence, silencer, windowOf } from '../../../src/core/alerts/send/silence.ts';
+import { VedetteError } from '../../../src/core/base/errors.ts';
 
 const test = suite('silences');
 

@@ -1,15 +1,15 @@
-// What becomes of alerts when their targets have left the list of hosts. test/sim/target-alerts.test.ts has the stories before that.
+// What becomes of alerts when their targets have left the list of hosts. test/sim/alerts/target-alerts.test.ts has the stories before that.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createHostList } from '../../src/actors/alerts/host-list.ts';
-import { createTargetReadings } from '../../src/actors/alerts/target-readings.ts';
-import type { CallClient } from '../../src/actors/api/monitor-client.ts';
-import type { QueryPool } from '../../src/actors/api/query-client.ts';
-import { alertFromProto, createAlertLog } from '../../src/core/alerts/alert-log.ts';
-import { builtInRules } from '../../src/core/alerts/built-in.ts';
-import { parseRule } from '../../src/core/alerts/rule.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { createHostList } from '../../../src/actors/alerts/read/host-list.ts';
+import { createTargetReadings } from '../../../src/actors/alerts/read/target-readings.ts';
+import type { CallClient } from '../../../src/actors/base/api/monitor-client.ts';
+import type { QueryPool } from '../../../src/actors/base/api/query-client.ts';
+import { alertFromProto, createAlertLog } from '../../../src/core/alerts/alert-log.ts';
+import { builtInRules } from '../../../src/core/alerts/rules/built-in.ts';
+import { parseRule } from '../../../src/core/alerts/rules/rule.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 const test = suite('targets that have left the list');
 

@@ -1,10 +1,10 @@
 // The Go templates in the labels and annotations of Prometheus's rules.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { parseTemplate } from '../../src/core/templates/parse.ts';
-import { alertData, renderTemplate } from '../../src/core/templates/render.ts';
-import { sampleOf } from '../../src/core/templates/values.ts';
-import { DISKS, TEMPLATE_CASES, TEMPLATE_LABELS, TEMPLATE_VALUE } from '../support/template-cases.ts';
+import { parseTemplate } from '../../../src/core/features/templates/parse.ts';
+import { alertData, renderTemplate } from '../../../src/core/features/templates/render.ts';
+import { sampleOf } from '../../../src/core/features/templates/values.ts';
+import { DISKS, TEMPLATE_CASES, TEMPLATE_LABELS, TEMPLATE_VALUE } from '../../support/template-cases.ts';
 
 const test = suite('templates');
 

@@ -1,15 +1,15 @@
 // A broker must read the identity of its data directory after it has the lock. Until then, another process may change the identity.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { openBrokerDirectory } from '../../src/actors/stores/broker-directory.ts';
-import type { Disk } from '../../src/actors/stores/disk.ts';
-import { openIdentity } from '../../src/actors/stores/identity.ts';
-import { crc32c } from '../../src/core/crc32c.ts';
-import { type ClusterId, parseBrokerId } from '../../src/core/ids.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { settle } from '../support/logs.ts';
-import { createMemoryDisk, type MemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
+import { openBrokerDirectory } from '../../../src/actors/base/stores/broker-directory.ts';
+import type { Disk } from '../../../src/actors/base/stores/disk/disk.ts';
+import { openIdentity } from '../../../src/actors/base/stores/identity.ts';
+import { crc32c } from '../../../src/core/base/crc32c.ts';
+import { type ClusterId, parseBrokerId } from '../../../src/core/base/ids.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { settle } from '../../support/logs.ts';
+import { createMemoryDisk, type MemoryDisk } from '../../../scenarios/engine/world/memory-disk.ts';
 
 const test = suite('broker directory');
 const founding = { members: { 'b-1': 'h:1', 'b-2': 'h:2', 'b-3': 'h:3' }, shards: 4, replicas: 3 };

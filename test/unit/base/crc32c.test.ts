@@ -1,8 +1,8 @@
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { crc32c as nativeCrc32c, isNative } from '../../src/actors/stores/native-functions.ts';
-import { crc32c } from '../../src/core/crc32c.ts';
-import { fc } from '../support/fast-check.ts';
+import { crc32c as nativeCrc32c, isNative } from '../../../src/actors/base/stores/native-functions.ts';
+import { crc32c } from '../../../src/core/base/crc32c.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const test = suite('crc32c');
 

@@ -1,10 +1,10 @@
 // A data directory belongs to one broker. A directory that does not match is refused, because mixing directories would lose data.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type StartMode, openIdentity } from '../../src/actors/stores/identity.ts';
-import { parseBrokerId } from '../../src/core/ids.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { createMemoryDisk, type MemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
+import { type StartMode, openIdentity } from '../../../src/actors/base/stores/identity.ts';
+import { parseBrokerId } from '../../../src/core/base/ids.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { createMemoryDisk, type MemoryDisk } from '../../../scenarios/engine/world/memory-disk.ts';
 
 const test = suite('identity');
 const founding = { members: { 'b-1': 'h:1', 'b-2': 'h:2' }, shards: 4, replicas: 2 };

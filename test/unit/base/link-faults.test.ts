@@ -1,9 +1,9 @@
 // The messages that arrive over a link with faults.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createLinkFaults, type LinkFault } from '../../src/actors/faults/link-faults.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { createLinkFaults, type LinkFault } from '../../../src/actors/base/faults/link-faults.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 function linkWith(fault: Partial<LinkFault>) {
   const clock = createVirtualClock();

@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createListChanges } from '../../src/actors/api/list-changes.ts';
+import { createListChanges } from '../../../src/actors/base/api/list-changes.ts';
 
 /** Items such as `7=up`. */
 const ALL = Array.from({ length: 120 }, (_, id) => `${id}=up`);

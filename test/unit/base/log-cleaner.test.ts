@@ -1,12 +1,12 @@
 // Old segments are removed in order, durably, and only when no group needs them. The entries of a slow group are copied first.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createLatency } from '../../scenarios/engine/sim/storage/latency.ts';
-import { createSimDisk, type SimDisk } from '../../scenarios/engine/sim/storage/sim-disk.ts';
-import type { LogStore } from '../../src/actors/stores/log-store.ts';
-import { groupFromNumber } from '../../src/core/ids.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { createVirtualClock, type VirtualClock } from '../../src/streams/virtual-clock.ts';
+import { createLatency } from '../../../scenarios/engine/sim/storage/latency.ts';
+import { createSimDisk, type SimDisk } from '../../../scenarios/engine/sim/storage/sim-disk.ts';
+import type { LogStore } from '../../../src/actors/base/stores/log/log-store.ts';
+import { groupFromNumber } from '../../../src/core/base/ids.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { createVirtualClock, type VirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 import {
   entriesIn,
   entryOf,
@@ -16,8 +16,8 @@ import {
   recoveredEntries,
   segmentPath,
   settle,
-} from '../support/logs.ts';
-import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
+} from '../../support/logs.ts';
+import { createMemoryDisk } from '../../../scenarios/engine/world/memory-disk.ts';
 
 const test = suite('log cleaner');
 const SEGMENT_BYTES = 16 * 1024;

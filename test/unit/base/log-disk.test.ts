@@ -1,14 +1,14 @@
 // The log store on a bad disk: writes are interrupted between sectors, bits flip, the disk fills up and fails.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createLatency } from '../../scenarios/engine/sim/storage/latency.ts';
-import { createSimDisk, type SimDisk } from '../../scenarios/engine/sim/storage/sim-disk.ts';
-import type { LogEntry, LogStore } from '../../src/actors/stores/log-store.ts';
-import type { GroupId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { createVirtualClock, type VirtualClock } from '../../src/streams/virtual-clock.ts';
-import { type LogOptions, openLogOn, settle } from '../support/logs.ts';
+import { createLatency } from '../../../scenarios/engine/sim/storage/latency.ts';
+import { createSimDisk, type SimDisk } from '../../../scenarios/engine/sim/storage/sim-disk.ts';
+import type { LogEntry, LogStore } from '../../../src/actors/base/stores/log/log-store.ts';
+import type { GroupId } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { createVirtualClock, type VirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { type LogOptions, openLogOn, settle } from '../../support/logs.ts';
 
 const test = suite('log on a bad disk');
 const SEGMENT = '/log/00000001.log';

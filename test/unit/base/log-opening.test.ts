@@ -1,7 +1,7 @@
 // The complete decision tables of opening a log.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { batchesAhead } from '../../src/core/log/log-format.ts';
+import { batchesAhead } from '../../../src/core/data/raft-log/log-format.ts';
 import {
   type Following,
   type Chain,
@@ -12,7 +12,7 @@ import {
   type Knowledge,
   linkOf,
   type Position,
-} from '../../src/core/log/log-opening.ts';
+} from '../../../src/core/data/raft-log/log-opening.ts';
 
 const test = suite('log opening');
 const POSITIONS: readonly Position[] = ['earlier', 'last'];

@@ -2,11 +2,11 @@
 // groups are not affected, and damaged files are kept.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { LogStore } from '../../src/actors/stores/log-store.ts';
-import type { BrokerId, GroupId } from '../../src/core/ids.ts';
-import { createVirtualClock, type VirtualClock } from '../../src/streams/virtual-clock.ts';
-import { entryOf, openLogOn, put, recoveredEntries, segmentPath, settle } from '../support/logs.ts';
-import { createMemoryDisk, type MemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
+import type { LogStore } from '../../../src/actors/base/stores/log/log-store.ts';
+import type { BrokerId, GroupId } from '../../../src/core/base/ids.ts';
+import { createVirtualClock, type VirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { entryOf, openLogOn, put, recoveredEntries, segmentPath, settle } from '../../support/logs.ts';
+import { createMemoryDisk, type MemoryDisk } from '../../../scenarios/engine/world/memory-disk.ts';
 
 const test = suite('log quarantine');
 const HEADER = 36;

@@ -1,19 +1,19 @@
 // The log store on a disk in memory: synced writes survive a crash, and interrupted ones disappear completely.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { openLog } from '../../src/actors/stores/create-log-store.ts';
-import type { LogEntry, LogStore, LogWrite } from '../../src/actors/stores/log-store.ts';
-import { VedetteError } from '../../src/core/errors.ts';
-import type { BrokerId, GroupId } from '../../src/core/ids.ts';
-import { crc32c } from '../../src/core/crc32c.ts';
-import { encodeSegmentHeader } from '../../src/core/log/log-format.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import type { Clock } from '../../src/streams/clock.ts';
-import { createClockView } from '../../src/streams/clock-view.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { entryOf, openLogOn, settle } from '../support/logs.ts';
-import { createMemoryDisk, type MemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
-import { fc } from '../support/fast-check.ts';
+import { openLog } from '../../../src/actors/base/stores/log/create-log-store.ts';
+import type { LogEntry, LogStore, LogWrite } from '../../../src/actors/base/stores/log/log-store.ts';
+import { VedetteError } from '../../../src/core/base/errors.ts';
+import type { BrokerId, GroupId } from '../../../src/core/base/ids.ts';
+import { crc32c } from '../../../src/core/base/crc32c.ts';
+import { encodeSegmentHeader } from '../../../src/core/data/raft-log/log-format.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import type { Clock } from '../../../src/streams/time/clock.ts';
+import { createClockView } from '../../../src/streams/time/clock-view.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { entryOf, openLogOn, settle } from '../../support/logs.ts';
+import { createMemoryDisk, type MemoryDisk } from '../../../scenarios/engine/world/memory-disk.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const test = suite('log store');
 const SEGMENT = '/log/00000001.log';

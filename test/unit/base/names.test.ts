@@ -1,8 +1,8 @@
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { SeriesDefinition } from '../../src/core/frame.ts';
-import { isLabelName, isMetricName, matchNames, matchSeries, seriesKey } from '../../src/core/names.ts';
-import { fc } from '../support/fast-check.ts';
+import type { SeriesDefinition } from '../../../src/core/data/model/frame.ts';
+import { isLabelName, isMetricName, matchNames, matchSeries, seriesKey } from '../../../src/core/data/model/names.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const test = suite('names');
 const series = (metric: string, labels: Record<string, string> = {}): SeriesDefinition => ({

@@ -5,15 +5,15 @@ import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { isNoSpace } from '../../src/actors/stores/disk.ts';
-import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
-import { packageRoot } from '../../src/actors/stores/package-root.ts';
-import { describeError } from '../../src/core/errors.ts';
-import { tempDirectory } from '../support/temp.ts';
+import { isNoSpace } from '../../../src/actors/base/stores/disk/disk.ts';
+import { createNodeDisk } from '../../../src/actors/base/stores/disk/node-disk.ts';
+import { packageRoot } from '../../../src/actors/base/stores/package-root.ts';
+import { describeError } from '../../../src/core/base/errors.ts';
+import { tempDirectory } from '../../support/temp.ts';
 
 const test = suite('node disk');
 const disk = createNodeDisk();
-const LOCK = new URL('src/actors/stores/node-lock.ts', packageRoot).pathname;
+const LOCK = new URL('src/actors/base/stores/disk/node-lock.ts', packageRoot).pathname;
 
 /** Runs `act`, and returns the paths that it synced. */
 function syncedBy(act: () => void): string[] {

@@ -1,13 +1,13 @@
 // Disk faults that overlap are independent: each lasts until its own end, and counts the operations that it affects.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { drawOptions } from '../../scenarios/engine/sim/options.ts';
-import { createLogOverDisk } from '../../scenarios/engine/sim/storage/log-over-disk.ts';
-import type { DiskTrouble } from '../../scenarios/engine/sim/storage/store.ts';
-import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
-import { createDiskFaults } from '../../src/actors/faults/disk-faults.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { drawOptions } from '../../../scenarios/engine/sim/options.ts';
+import { createLogOverDisk } from '../../../scenarios/engine/sim/storage/log-over-disk.ts';
+import type { DiskTrouble } from '../../../scenarios/engine/sim/storage/store.ts';
+import { createMemoryDisk } from '../../../scenarios/engine/world/memory-disk.ts';
+import { createDiskFaults } from '../../../src/actors/base/faults/disk-faults.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 const trouble = (kind: 'full' | 'fsync-error'): DiskTrouble => ({ kind, touched: 0 });
 

@@ -1,15 +1,15 @@
 // The agent's queue: order, acknowledgement, restarts, interrupted writes, limits.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { addToQueue } from '../../src/actors/agent/recorder.ts';
-import { decodeRow, openSchemaTable } from '../../src/actors/agent/schema-table.ts';
-import { openQueue } from '../../src/actors/stores/queue.ts';
-import { createWaitingDisk } from '../../src/actors/stores/waiting-disk.ts';
-import { crc32c } from '../../src/core/crc32c.ts';
-import { createClockView } from '../../src/streams/clock-view.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { createMemoryDisk, type MemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
-import { fc } from '../support/fast-check.ts';
+import { addToQueue } from '../../../src/actors/agent/recorder.ts';
+import { decodeRow, openSchemaTable } from '../../../src/actors/agent/schema-table.ts';
+import { openQueue } from '../../../src/actors/base/stores/queue/queue.ts';
+import { createWaitingDisk } from '../../../src/actors/base/stores/disk/waiting-disk.ts';
+import { crc32c } from '../../../src/core/base/crc32c.ts';
+import { createClockView } from '../../../src/streams/time/clock-view.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { createMemoryDisk, type MemoryDisk } from '../../../scenarios/engine/world/memory-disk.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const test = suite('queue');
 const NOW = 1_700_000_000_000;

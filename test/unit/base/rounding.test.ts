@@ -1,14 +1,14 @@
 // A rounded figure says nothing false: on the pages, in the terminal, and in the texts of alerts.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { valueText } from '../../src/cli/common/figures-text.ts';
-import { parseRule } from '../../src/core/alerts/rule.ts';
-import { alertText } from '../../src/core/alerts/text.ts';
-import { changeSentence } from '../../src/core/explain/sentences.ts';
-import { fixed, significant, uptimeText } from '../../src/core/rounding.ts';
-import { sizeText } from '../../src/core/units.ts';
-import { bytes, percent, plainNumber, shortDuration, shortNumber } from '../../web/src/parts/format.ts';
-import { fc } from '../support/fast-check.ts';
+import { valueText } from '../../../src/cli/common/print/figures-text.ts';
+import { parseRule } from '../../../src/core/alerts/rules/rule.ts';
+import { alertText } from '../../../src/core/alerts/rules/text.ts';
+import { changeSentence } from '../../../src/core/features/explain/sentences.ts';
+import { fixed, significant, uptimeText } from '../../../src/core/base/text/rounding.ts';
+import { sizeText } from '../../../src/core/base/text/units.ts';
+import { bytes, percent, plainNumber, shortDuration, shortNumber } from '../../../web/src/parts/format.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const test = suite('rounding');
 

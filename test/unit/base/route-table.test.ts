@@ -3,13 +3,13 @@
 import { spawnSync } from 'node:child_process';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { checkBody } from '../../src/actors/api/check-body.ts';
-import { openApiOf } from '../../src/actors/api/openapi.ts';
-import { route } from '../../src/actors/api/route.ts';
-import { withOpenApi } from '../../src/actors/api/served-routes.ts';
-import type { SchemaName } from '../../src/actors/api/table/json.ts';
-import { entryOf, features, routeKeys } from '../../src/actors/api/table/routes.ts';
-import { VedetteError } from '../../src/core/errors.ts';
+import { checkBody } from '../../../src/actors/base/api/check-body.ts';
+import { openApiOf } from '../../../src/actors/base/api/openapi.ts';
+import { route } from '../../../src/actors/base/api/route.ts';
+import { withOpenApi } from '../../../src/actors/base/api/served-routes.ts';
+import type { SchemaName } from '../../../src/actors/base/api/table/json.ts';
+import { entryOf, features, routeKeys } from '../../../src/actors/base/api/table/routes.ts';
+import { VedetteError } from '../../../src/core/base/errors.ts';
 
 const test = suite('the table of routes');
 

@@ -5,12 +5,12 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { nativeWriteDurably } from '../../src/actors/stores/native-functions.ts';
-import { packageRoot } from '../../src/actors/stores/package-root.ts';
-import { tempDirectory } from '../support/temp.ts';
+import { nativeWriteDurably } from '../../../src/actors/base/stores/native-functions.ts';
+import { packageRoot } from '../../../src/actors/base/stores/package-root.ts';
+import { tempDirectory } from '../../support/temp.ts';
 
 const test = suite('short writes');
-const DISK = new URL('src/actors/stores/node-disk.ts', packageRoot).pathname;
+const DISK = new URL('src/actors/base/stores/disk/node-disk.ts', packageRoot).pathname;
 const LIBRARY = `
 #define _GNU_SOURCE
 #include <dlfcn.h>

@@ -1,21 +1,21 @@
 // The snapshot store on a bad disk: writes are interrupted, bits flip, the disk fills up and fails, and the process crashes at every step.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createLatency } from '../../scenarios/engine/sim/storage/latency.ts';
-import { createSimDisk, type SimDisk } from '../../scenarios/engine/sim/storage/sim-disk.ts';
-import type { Disk } from '../../src/actors/stores/disk.ts';
+import { createLatency } from '../../../scenarios/engine/sim/storage/latency.ts';
+import { createSimDisk, type SimDisk } from '../../../scenarios/engine/sim/storage/sim-disk.ts';
+import type { Disk } from '../../../src/actors/base/stores/disk/disk.ts';
 import {
   openSnapshots,
   type SnapshotMeta,
   type SnapshotStore,
   type StoredSnapshot,
-} from '../../src/actors/stores/snapshots.ts';
-import { crc32c } from '../../src/core/crc32c.ts';
-import type { VedetteError } from '../../src/core/errors.ts';
-import type { BrokerId, ClusterId, GroupId } from '../../src/core/ids.ts';
-import { createClockView } from '../../src/streams/clock-view.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { createVirtualClock, type VirtualClock } from '../../src/streams/virtual-clock.ts';
+} from '../../../src/actors/base/stores/snapshots/snapshots.ts';
+import { crc32c } from '../../../src/core/base/crc32c.ts';
+import type { VedetteError } from '../../../src/core/base/errors.ts';
+import type { BrokerId, ClusterId, GroupId } from '../../../src/core/base/ids.ts';
+import { createClockView } from '../../../src/streams/time/clock-view.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { createVirtualClock, type VirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 const test = suite('snapshot store');
 const DIRECTORY = '/data/snapshots';

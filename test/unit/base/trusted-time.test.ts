@@ -1,9 +1,9 @@
 // When a process believes a clock that has jumped, and how a log with wrong timestamps is searched.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createStampIndex } from '../../src/actors/shard/window/stamp-index.ts';
-import { advanceTrusted, rangeBetween, trustedAt } from '../../src/core/trusted-time.ts';
-import { DAY_MS, HOUR_MS } from '../../src/core/units.ts';
+import { createStampIndex } from '../../../src/actors/cluster/shard/window/stamp-index.ts';
+import { advanceTrusted, rangeBetween, trustedAt } from '../../../src/core/base/trusted-time.ts';
+import { DAY_MS, HOUR_MS } from '../../../src/core/base/text/units.ts';
 
 const test = suite('trusted time');
 

@@ -1,16 +1,16 @@
 // Work that pauses: how it shares the event loop, and that doing things in parts gives the same results.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { programRoutes } from '../../src/actors/queries/program-routes.ts';
-import { createSharedResults } from '../../src/actors/queries/shared-results.ts';
-import { decodeAggregate, encodeAggregate } from '../../src/actors/transports/grpc/aggregate-codec.ts';
-import { limits } from '../../src/core/limits.ts';
-import { OTHER, PROGRAM_NAME } from '../../src/core/programs/program.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { jsonBytes } from '../../src/core/text-output.ts';
-import { finish, SLICE, sorted, type Work } from '../../src/core/work.ts';
-import { callerLeft, runWork } from '../../src/streams/run-work.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { programRoutes } from '../../../src/actors/query/queries/program-routes.ts';
+import { createSharedResults } from '../../../src/actors/query/queries/shared-results.ts';
+import { decodeAggregate, encodeAggregate } from '../../../src/actors/transports/grpc/aggregate-codec.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { OTHER, PROGRAM_NAME } from '../../../src/core/data/model/program.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { jsonBytes } from '../../../src/core/base/text/text-output.ts';
+import { finish, SLICE, sorted, type Work } from '../../../src/core/base/work.ts';
+import { callerLeft, runWork } from '../../../src/streams/run-work.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 const test = suite('work');
 

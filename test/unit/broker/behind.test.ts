@@ -1,11 +1,11 @@
 // When a broker takes itself for slow, and how much work it then admits.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { Turns } from '../../src/actors/ingest/turns.ts';
-import { Slowness } from '../../src/actors/peers/slowness.ts';
-import { limits } from '../../src/core/limits.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { Turns } from '../../../src/actors/storage/ingest/turns.ts';
+import { Slowness } from '../../../src/actors/cluster/peers/slowness.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 function isSlowAfter(pauses: number[]) {
   const slowness = new Slowness();

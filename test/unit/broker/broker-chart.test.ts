@@ -1,10 +1,10 @@
 // The chart of a broker's life cycle, event by event.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { type BrokerEffect, type BrokerEvent, brokerMachine } from '../../src/machines/broker.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { runMachine } from '../../src/streams/run-machine.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { type BrokerEffect, type BrokerEvent, brokerMachine } from '../../../src/machines/broker.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { runMachine } from '../../../src/streams/charts/run-machine.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 type Type = BrokerEvent['type'];
 

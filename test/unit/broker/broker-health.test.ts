@@ -1,10 +1,10 @@
 // The conditions under which a broker is ready.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { createHealth, createReadiness } from '../../src/actors/broker/broker-health.ts';
-import type { Shard } from '../../src/actors/shard/shard.ts';
-import { type BrokerId, type ClusterId, type ShardId, shardGroup } from '../../src/core/ids.ts';
-import { createFakeRaft } from '../support/fake-raft.ts';
+import { createHealth, createReadiness } from '../../../src/actors/broker/broker-health.ts';
+import type { Shard } from '../../../src/actors/cluster/shard/shard.ts';
+import { type BrokerId, type ClusterId, type ShardId, shardGroup } from '../../../src/core/base/ids.ts';
+import { createFakeRaft } from '../../support/fake-raft.ts';
 
 const A = 'a' as BrokerId;
 const [ZERO, ONE] = [0 as ShardId, 1 as ShardId];

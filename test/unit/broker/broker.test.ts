@@ -1,26 +1,26 @@
 // One complete broker on a virtual clock: how it starts, fails and stops.
-import type { AcceptedPeer } from '../../src/actors/peers/peers.ts';
-import { createInlinePool } from '../../src/actors/compute/reduce-pool.ts';
-import { reduce } from '../../src/core/compute/reduce.ts';
+import type { AcceptedPeer } from '../../../src/actors/cluster/peers/peers.ts';
+import { createInlinePool } from '../../../src/actors/query/pool/reduce-pool.ts';
+import { reduce } from '../../../src/core/data/compute/reduce.ts';
 import { strict as assert } from 'node:assert';
 import { Subject } from 'rxjs';
 import { test } from 'uvu';
-import { createBroker } from '../../src/actors/broker/create-broker.ts';
-import type { Shard } from '../../src/actors/shard/shard.ts';
-import type { Identity, IdentityStore } from '../../src/actors/stores/identity.ts';
-import type { BrokerLog } from '../../src/actors/stores/log-store.ts';
-import { openSnapshots } from '../../src/actors/stores/snapshots.ts';
-import { crc32c } from '../../src/core/crc32c.ts';
-import { unavailable, VedetteError } from '../../src/core/errors.ts';
-import type { BrokerId, ClusterId, HostId } from '../../src/core/ids.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { createRandom, type Random } from '../../src/streams/random.ts';
-import type { SnapshotMessage } from '../../src/streams/snapshot-message.ts';
-import type { Wire } from '../../src/streams/wire.ts';
-import { createVirtualClock, type VirtualClock } from '../../src/streams/virtual-clock.ts';
-import { createMemoryDisk, type MemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
-import { openLogOn } from '../support/logs.ts';
-import { hostRows } from '../support/rows.ts';
+import { createBroker } from '../../../src/actors/broker/create-broker.ts';
+import type { Shard } from '../../../src/actors/cluster/shard/shard.ts';
+import type { Identity, IdentityStore } from '../../../src/actors/base/stores/identity.ts';
+import type { BrokerLog } from '../../../src/actors/base/stores/log/log-store.ts';
+import { openSnapshots } from '../../../src/actors/base/stores/snapshots/snapshots.ts';
+import { crc32c } from '../../../src/core/base/crc32c.ts';
+import { unavailable, VedetteError } from '../../../src/core/base/errors.ts';
+import type { BrokerId, ClusterId, HostId } from '../../../src/core/base/ids.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { createRandom, type Random } from '../../../src/streams/random.ts';
+import type { SnapshotMessage } from '../../../src/streams/snapshot-message.ts';
+import type { Wire } from '../../../src/streams/wire.ts';
+import { createVirtualClock, type VirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { createMemoryDisk, type MemoryDisk } from '../../../scenarios/engine/world/memory-disk.ts';
+import { openLogOn } from '../../support/logs.ts';
+import { hostRows } from '../../support/rows.ts';
 
 const ID = 'broker-1' as BrokerId;
 

@@ -4,12 +4,12 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createMemoryGuard } from '../../src/actors/broker/memory-guard.ts';
-import { createFreeMemory } from '../../src/actors/stores/free-memory.ts';
-import { limits } from '../../src/core/limits.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { tempDirectory } from '../support/temp.ts';
+import { createMemoryGuard } from '../../../src/actors/broker/memory-guard.ts';
+import { createFreeMemory } from '../../../src/actors/base/stores/free-memory.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { tempDirectory } from '../../support/temp.ts';
 
 const test = suite('memory guard');
 const MIB = 1024 * 1024;

@@ -1,10 +1,10 @@
 // The chart that decides whether a broker is overloaded.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type OverloadEffect, overloadMachine } from '../../src/machines/overload.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { runMachine } from '../../src/streams/run-machine.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { type OverloadEffect, overloadMachine } from '../../../src/machines/overload.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { runMachine } from '../../../src/streams/charts/run-machine.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 function start(runningForMs = 60_000) {
   const clock = createVirtualClock();

@@ -4,13 +4,13 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { watchPauses } from '../../src/cli/common/watch-pauses.ts';
-import { type Pause, PauseRecord } from '../../src/core/pauses.ts';
-import { SLICE, type Work } from '../../src/core/work.ts';
-import { currentActivity, doing, during } from '../../src/streams/activity.ts';
-import { createRealClock } from '../../src/streams/real-clock.ts';
-import { repeat } from '../../src/streams/repeat.ts';
-import { runWork } from '../../src/streams/run-work.ts';
+import { watchPauses } from '../../../src/cli/run/broker/watch-pauses.ts';
+import { type Pause, PauseRecord } from '../../../src/core/data/cluster/pauses.ts';
+import { SLICE, type Work } from '../../../src/core/base/work.ts';
+import { currentActivity, doing, during } from '../../../src/streams/activity.ts';
+import { createRealClock } from '../../../src/streams/time/real-clock.ts';
+import { repeat } from '../../../src/streams/time/repeat.ts';
+import { runWork } from '../../../src/streams/run-work.ts';
 
 const ofRules: Pause = {
   ms: 400,

@@ -9,16 +9,16 @@ import { pathToFileURL } from 'node:url';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parse } from 'yaml';
-import { agentCommand } from '../../src/cli/agent.ts';
-import { hostLabels } from '../../src/cli/common/host-labels.ts';
-import { parseHostName } from '../../src/core/ids.ts';
-import { credentialFlags } from '../../src/cli/common/connect.ts';
-import { type Command, parseFlags } from '../../src/cli/common/flags.ts';
-import { helpOf } from '../../src/cli/help.ts';
-import { mapStackToSources } from '../../src/actors/stores/source-maps.ts';
-import { readYaml } from '../../src/cli/common/yaml.ts';
-import { upCommand } from '../../src/cli/up/up.ts';
-import { nearest } from '../../src/core/did-you-mean.ts';
+import { agentCommand } from '../../../src/cli/run/agent/agent.ts';
+import { hostLabels } from '../../../src/cli/run/agent/host-labels.ts';
+import { parseHostName } from '../../../src/core/base/ids.ts';
+import { credentialFlags } from '../../../src/cli/common/connect.ts';
+import { type Command, parseFlags } from '../../../src/cli/common/flags.ts';
+import { helpOf } from '../../../src/cli/help.ts';
+import { mapStackToSources } from '../../../src/actors/base/stores/source-maps.ts';
+import { readYaml } from '../../../src/cli/common/files/yaml.ts';
+import { upCommand } from '../../../src/cli/run/up/up.ts';
+import { nearest } from '../../../src/core/base/text/did-you-mean.ts';
 import {
   parseAddress,
   parseAddresses,
@@ -29,8 +29,8 @@ import {
   parsePowerOfTwo,
   parseSize,
   sizeText,
-} from '../../src/core/units.ts';
-import { tempDirectory } from '../support/temp.ts';
+} from '../../../src/core/base/text/units.ts';
+import { tempDirectory } from '../../support/temp.ts';
 
 const test = suite('command line');
 const command: Command = {
@@ -275,14 +275,14 @@ test('an internal error is one line with its place in the source code', async ()
     /^vedette: internal error at src\/cli\/common\/host-labels\.ts:(\d+): TypeError: .*VEDETTE_STACK=1.*\n$/.exec(line);
   assert.ok(place, line);
   assert.match(
-    readFileSync('src/cli/common/host-labels.ts', 'utf8').split('\n')[Number(place[1]) - 1] ?? '',
+    readFileSync('src/cli/run/agent/host-labels.ts', 'utf8').split('\n')[Number(place[1]) - 1] ?? '',
     /text\.slice/,
   );
-  assert.match(trace, `\n    at hostLabels (${resolve('src/cli/common/host-labels.ts')}:`);
+  assert.match(trace, `\n    at hostLabels (${resolve('src/cli/run/agent/host-labels.ts')}:`);
 });
 
 test('a full disk, or any error after the process was ready, exits with code 1, so that it may be restarted', async () => {
-  const built = pathToFileURL('dist/src/cli/common/process.js').href;
+  const built = pathToFileURL('dist/src/cli/common/process/process.js').href;
   const exitCode = async (before: string, code: string) => {
     const program = `
       const { announce, fail } = await import('${built}');

@@ -2,14 +2,14 @@ import { mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { openLog } from '../../src/actors/stores/create-log-store.ts';
-import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
-import { copyDataFile, openDataFiles } from '../../src/cli/backup/data-files.ts';
-import { crc32c } from '../../src/core/crc32c.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { createRealClock } from '../../src/streams/real-clock.ts';
-import { failureOf } from '../support/memory-bucket.ts';
-import { tempDirectory } from '../support/temp.ts';
+import { openLog } from '../../../src/actors/base/stores/log/create-log-store.ts';
+import { createNodeDisk } from '../../../src/actors/base/stores/disk/node-disk.ts';
+import { copyDataFile, openDataFiles } from '../../../src/cli/manage/backup/data-files.ts';
+import { crc32c } from '../../../src/core/base/crc32c.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { createRealClock } from '../../../src/streams/time/real-clock.ts';
+import { failureOf } from '../../support/memory-bucket.ts';
+import { tempDirectory } from '../../support/temp.ts';
 
 test('a backup has the log as it was at its start, although the broker goes on writing', async () => {
   const directory = tempDirectory('data-files');

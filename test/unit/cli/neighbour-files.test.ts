@@ -3,12 +3,12 @@ import { strict as assert } from 'node:assert';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'uvu';
-import { readRuleFiles } from '../../src/cli/alerts/rule-files.ts';
-import { checkFormat } from '../../src/cli/checks/check-files.ts';
-import { readEntries } from '../../src/cli/common/named-entries.ts';
-import { readYaml } from '../../src/cli/common/yaml.ts';
-import { readDashboards } from '../../src/cli/dashboards/dashboard-files.ts';
-import { tempDirectory } from '../support/temp.ts';
+import { readRuleFiles } from '../../../src/cli/manage/alerts/rule-files.ts';
+import { checkFormat } from '../../../src/cli/manage/checks/check-files.ts';
+import { readEntries } from '../../../src/cli/common/files/named-entries.ts';
+import { readYaml } from '../../../src/cli/common/files/yaml.ts';
+import { readDashboards } from '../../../src/cli/manage/dashboards/dashboard-files.ts';
+import { tempDirectory } from '../../support/temp.ts';
 
 function folderOf(files: Readonly<Record<string, string>>): string {
   const folder = tempDirectory('neighbours');

@@ -2,10 +2,10 @@
 import { writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
-import type { Values } from '../../src/cli/common/flags.ts';
-import { chooseParquet } from '../../src/cli/common/parquet-flag.ts';
-import { tempDirectory } from '../support/temp.ts';
+import { createNodeDisk } from '../../../src/actors/base/stores/disk/node-disk.ts';
+import type { Values } from '../../../src/cli/common/flags.ts';
+import { chooseParquet } from '../../../src/cli/run/broker/parquet-flag.ts';
+import { tempDirectory } from '../../support/temp.ts';
 
 const test = suite('--parquet');
 

@@ -3,12 +3,12 @@ import { execFileSync } from 'node:child_process';
 import { PassThrough } from 'node:stream';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { packageRoot } from '../../src/actors/stores/package-root.ts';
-import { logLine } from '../../src/cli/common/log.ts';
-import { paintFor } from '../../src/cli/common/paint.ts';
-import { guardOutput, jsonLine } from '../../src/cli/common/printable.ts';
-import { cell, table } from '../../src/cli/common/table.ts';
-import { querySeries } from '../../src/cli/query-screen.ts';
+import { packageRoot } from '../../../src/actors/base/stores/package-root.ts';
+import { logLine } from '../../../src/cli/common/process/log.ts';
+import { paintFor } from '../../../src/cli/common/print/paint.ts';
+import { guardOutput, jsonLine } from '../../../src/cli/common/print/printable.ts';
+import { cell, table } from '../../../src/cli/common/print/table.ts';
+import { querySeries } from '../../../src/cli/ask/query-screen.ts';
 
 const test = suite('printable');
 
@@ -43,7 +43,7 @@ test("a guarded stream passes the program's colours, but not the same codes in t
 });
 
 test('every write of a command is guarded', () => {
-  const prepare = new URL('src/cli/common/process.ts', packageRoot).href;
+  const prepare = new URL('src/cli/common/process/process.ts', packageRoot).href;
   const script = `(await import('${prepare}')).prepareProcess(); console.log(process.argv[1])`;
   const args = ['--import', 'tsx', '--input-type=module', '-e', script, 'a\x1b[2J'];
   assert.is(execFileSync(process.execPath, args, { encoding: 'utf8' }), 'a\\u001b[2J\n');

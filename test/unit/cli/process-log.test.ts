@@ -2,7 +2,7 @@
 import { mock } from 'node:test';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { say, warn } from '../../src/cli/common/log.ts';
+import { say, warn } from '../../../src/cli/common/process/log.ts';
 
 /** Returns the messages that `story` writes to the log. */
 function logOf(story: (wait: (ms: number) => void) => void): string[] {

@@ -3,14 +3,14 @@
 import { execFileSync } from 'node:child_process';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { readIdentity } from '../../src/actors/stores/identity.ts';
-import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
-import { checkedBackup, type SavedFile } from '../../src/cli/backup/manifest.ts';
-import { rebuild, type Rebuilt } from '../../src/cli/backup/rebuild.ts';
-import { copyFiles } from '../../src/cli/backup/sources.ts';
-import { parseBrokerId } from '../../src/core/ids.ts';
-import { failureOf } from '../support/memory-bucket.ts';
-import { tempDirectory } from '../support/temp.ts';
+import { readIdentity } from '../../../src/actors/base/stores/identity.ts';
+import { createNodeDisk } from '../../../src/actors/base/stores/disk/node-disk.ts';
+import { checkedBackup, type SavedFile } from '../../../src/cli/manage/backup/manifest.ts';
+import { rebuild, type Rebuilt } from '../../../src/cli/manage/backup/rebuild.ts';
+import { copyFiles } from '../../../src/cli/manage/backup/sources.ts';
+import { parseBrokerId } from '../../../src/core/base/ids.ts';
+import { failureOf } from '../../support/memory-bucket.ts';
+import { tempDirectory } from '../../support/temp.ts';
 
 async function restore(release: string, id: string, added: readonly SavedFile[] = []): Promise<Rebuilt> {
   const directory = tempDirectory('backup');

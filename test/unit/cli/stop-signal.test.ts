@@ -2,12 +2,12 @@
 import { spawnSync } from 'node:child_process';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { packageRoot } from '../../src/actors/stores/package-root.ts';
+import { packageRoot } from '../../../src/actors/base/stores/package-root.ts';
 
 /** Interrupts a process twice, and moves its clock in between. */
 function interruptTwice(apartMs: number) {
   const program = `
-    const { stopSignal } = await import('${new URL('dist/src/cli/common/process.js', packageRoot).href}');
+    const { stopSignal } = await import('${new URL('dist/src/cli/common/process/process.js', packageRoot).href}');
     setInterval(() => {}, 1000);
     performance.now = () => 0;
     const stopped = stopSignal();

@@ -1,11 +1,11 @@
 // The output of `vedette top` and `vedette query`.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { bar, shorten, sparkline, valueText } from '../../src/cli/common/figures-text.ts';
-import { paintFor, widthOf } from '../../src/cli/common/paint.ts';
-import { querySeries, withEmptySteps } from '../../src/cli/query-screen.ts';
-import { programLines } from '../../src/cli/top-programs.ts';
-import { stableOrder, topLines } from '../../src/cli/top-screen.ts';
+import { bar, shorten, sparkline, valueText } from '../../../src/cli/common/print/figures-text.ts';
+import { paintFor, widthOf } from '../../../src/cli/common/print/paint.ts';
+import { querySeries, withEmptySteps } from '../../../src/cli/ask/query-screen.ts';
+import { programLines } from '../../../src/cli/ask/top-programs.ts';
+import { stableOrder, topLines } from '../../../src/cli/ask/top-screen.ts';
 
 const test = suite('figures on a terminal');
 const plain = paintFor({ isTTY: true }, { NO_COLOR: '1' });

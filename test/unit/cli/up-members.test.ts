@@ -1,11 +1,11 @@
 // `vedette up` does not start founders that have left the cluster.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { openIdentity } from '../../src/actors/stores/identity.ts';
-import { departedFounders } from '../../src/cli/up/up-members.ts';
-import { parseBrokerId } from '../../src/core/ids.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
+import { openIdentity } from '../../../src/actors/base/stores/identity.ts';
+import { departedFounders } from '../../../src/cli/run/up/up-members.ts';
+import { parseBrokerId } from '../../../src/core/base/ids.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { createMemoryDisk } from '../../../scenarios/engine/world/memory-disk.ts';
 
 const test = suite('up members');
 const members = { 'b-1': 'h:1', 'b-2': 'h:2', 'b-3': 'h:3' };

@@ -3,10 +3,10 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { paintFor } from '../../src/cli/common/paint.ts';
-import { clusterFigures, noFigures } from '../../src/cli/up/up-figures.ts';
-import { clip } from '../../src/cli/common/in-place.ts';
-import { renderScreen, type ScreenContent } from '../../src/cli/up/up-screen.ts';
+import { paintFor } from '../../../src/cli/common/print/paint.ts';
+import { clusterFigures, noFigures } from '../../../src/cli/run/up/up-figures.ts';
+import { clip } from '../../../src/cli/common/print/in-place.ts';
+import { renderScreen, type ScreenContent } from '../../../src/cli/run/up/up-screen.ts';
 
 const test = suite('up screen');
 const plain = paintFor({ isTTY: false });

@@ -2,8 +2,8 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { watchStart } from '../../src/cli/up/up-waits.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { watchStart } from '../../../src/cli/run/up/up-waits.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 function startUp() {
   const clock = createVirtualClock();

@@ -1,10 +1,10 @@
 // The client reads data messages without generated code. It must agree with that code.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createDecoder } from '../../src/client/decode.ts';
-import { createRepeats } from '../../src/client/repeats.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { fc } from '../support/fast-check.ts';
+import { createDecoder } from '../../../src/client/decode.ts';
+import { createRepeats } from '../../../src/client/repeats.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const text = fc.oneof(fc.string({ unit: 'grapheme' }), fc.constant('\uFEFFa'));
 const time = fc.maxSafeNat();

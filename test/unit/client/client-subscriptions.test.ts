@@ -2,9 +2,9 @@
 import type { Observable } from 'rxjs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Queries } from '../../src/client/queries.ts';
-import { createSubscriptions } from '../../src/client/subscriptions.ts';
-import type { OpenTransport, TransportEvents } from '../../src/client/transport.ts';
+import type { Queries } from '../../../src/client/queries.ts';
+import { createSubscriptions } from '../../../src/client/subscriptions.ts';
+import type { OpenTransport, TransportEvents } from '../../../src/client/transport.ts';
 
 function connect() {
   let dashboard!: TransportEvents;

@@ -1,7 +1,7 @@
 // Requests are distributed over brokers.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { createBrokerBalancer } from '../../src/actors/dashboard/broker-balancer.ts';
+import { createBrokerBalancer } from '../../../src/actors/dashboard/brokers/broker-balancer.ts';
 
 const countFirst = (turns: { next(): string[] }, rounds: number): Record<string, number> => {
   const count: Record<string, number> = {};

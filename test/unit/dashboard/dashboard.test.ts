@@ -2,20 +2,20 @@
 import { of, Subject } from 'rxjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { NO_FIGURES } from '../../src/actors/api/metrics-text.ts';
-import { isReply, type Route } from '../../src/actors/api/http-route.ts';
-import type { MonitorClient } from '../../src/actors/api/monitor-client.ts';
-import type { BrowserConnection } from '../../src/actors/dashboard/browser-connection.ts';
-import { createDashboard } from '../../src/actors/dashboard/dashboard.ts';
-import type { FetchJson } from '../../src/actors/dashboard/cluster-routes.ts';
-import { invalidArgument, unavailable, VedetteError } from '../../src/core/errors.ts';
-import { limits } from '../../src/core/limits.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { createTestBrowser } from '../support/test-browser.ts';
-import { everyCall } from '../support/calls.ts';
+import { NO_FIGURES } from '../../../src/actors/base/api/metrics-text.ts';
+import { isReply, type Route } from '../../../src/actors/base/api/http-route.ts';
+import type { MonitorClient } from '../../../src/actors/base/api/monitor-client.ts';
+import type { BrowserConnection } from '../../../src/actors/dashboard/live/browser-connection.ts';
+import { createDashboard } from '../../../src/actors/dashboard/dashboard.ts';
+import type { FetchJson } from '../../../src/actors/dashboard/cluster-routes.ts';
+import { invalidArgument, unavailable, VedetteError } from '../../../src/core/base/errors.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { createTestBrowser } from '../../support/test-browser.ts';
+import { everyCall } from '../../support/calls.ts';
 
 const test = suite('dashboard');
 

@@ -3,13 +3,13 @@ import { strict as assert } from 'node:assert';
 import { setImmediate } from 'node:timers/promises';
 import { NEVER } from 'rxjs';
 import { test } from 'uvu';
-import { loginProblemOf, mintToken } from '../../src/actors/access/tokens.ts';
-import { createKnownTokens } from '../../src/actors/dashboard/known-tokens.ts';
-import { createGate } from '../../src/actors/transports/access.ts';
-import type { VedetteError } from '../../src/core/errors.ts';
-import { limits } from '../../src/core/limits.ts';
-import { sleep } from '../../src/streams/sleep.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { loginProblemOf, mintToken } from '../../../src/actors/cluster/access/tokens.ts';
+import { createKnownTokens } from '../../../src/actors/dashboard/known-tokens.ts';
+import { createGate } from '../../../src/actors/transports/access.ts';
+import type { VedetteError } from '../../../src/core/base/errors.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { sleep } from '../../../src/streams/time/sleep.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 test('a later entry revokes a token; a broker that is behind, or names no entry, does not bring it back', async () => {
   const clock = createVirtualClock();

@@ -3,13 +3,13 @@ import { setImmediate } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createMachine } from 'xstate';
-import { keepLanes } from '../../src/actors/dashboard/lanes.ts';
-import type { MachinePorts } from '../../src/actors/dashboard/machines.ts';
-import { limits } from '../../src/core/limits.ts';
-import { isSilent, type Past } from '../../src/core/machine-past.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { runMachine } from '../../src/streams/run-machine.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { keepLanes } from '../../../src/actors/dashboard/lanes.ts';
+import type { MachinePorts } from '../../../src/actors/dashboard/machines.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { isSilent, type Past } from '../../../src/core/data/cluster/machine-past.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { runMachine } from '../../../src/streams/charts/run-machine.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 const leader = { id: 'b1/raft/control', kind: 'raft', machine: 'raft', state: 'leader.serving', since: 131 };
 

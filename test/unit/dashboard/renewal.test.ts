@@ -1,10 +1,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { AskLater, keepRenewed } from '../../src/actors/dashboard/renewal.ts';
-import { createKey, orderCertificate } from '../../src/actors/transports/acme/order.ts';
-import { parseDomain } from '../../src/cli/access/domain.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { startTalking } from '../support/probe-servers.ts';
+import { AskLater, keepRenewed } from '../../../src/actors/dashboard/renewal.ts';
+import { createKey, orderCertificate } from '../../../src/actors/transports/acme/order.ts';
+import { parseDomain } from '../../../src/cli/manage/access/domain.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { startTalking } from '../../support/probe-servers.ts';
 
 const HOUR = 3_600_000;
 

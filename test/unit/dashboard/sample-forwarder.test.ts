@@ -2,11 +2,11 @@
 import { strict as assert } from 'node:assert';
 import SnappyJS from 'snappyjs';
 import { test } from 'uvu';
-import { createSampleForwarder } from '../../src/actors/dashboard/sample-forwarder.ts';
-import { VedetteError } from '../../src/core/errors.ts';
-import { prometheus, vedette } from '../../src/core/proto.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { createSampleForwarder } from '../../../src/actors/dashboard/sample-forwarder.ts';
+import { VedetteError } from '../../../src/core/base/errors.ts';
+import { prometheus, vedette } from '../../../src/core/data/proto/proto.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 type Behaviour = 'stores' | 'hangs' | 'is old';
 

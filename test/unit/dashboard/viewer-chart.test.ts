@@ -5,11 +5,11 @@ import {
   type ViewerEffect,
   type ViewerEvent,
   viewerSubscriptionMachine,
-} from '../../src/machines/viewer-subscription.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { statePaths } from '../../src/streams/transition.ts';
-import { runMachine } from '../../src/streams/run-machine.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+} from '../../../src/machines/viewer-subscription.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { statePaths } from '../../../src/streams/charts/transition.ts';
+import { runMachine } from '../../../src/streams/charts/run-machine.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 const test = suite('viewer chart');
 

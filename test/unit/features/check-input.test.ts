@@ -3,12 +3,12 @@ import { strict as assert } from 'node:assert';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
-import { checkFormat } from '../../src/cli/checks/check-files.ts';
-import { readEntries } from '../../src/cli/common/named-entries.ts';
-import { checkName } from '../../src/core/alerts/rule.ts';
-import { completeUrl, nameFor, titleFor } from '../../src/core/checks/guess.ts';
-import { fc } from '../support/fast-check.ts';
-import { tempDirectory } from '../support/temp.ts';
+import { checkFormat } from '../../../src/cli/manage/checks/check-files.ts';
+import { readEntries } from '../../../src/cli/common/files/named-entries.ts';
+import { checkName } from '../../../src/core/alerts/rules/rule.ts';
+import { completeUrl, nameFor, titleFor } from '../../../src/core/features/checks/guess.ts';
+import { fc } from '../../support/fast-check.ts';
+import { tempDirectory } from '../../support/temp.ts';
 
 test('an address gets a scheme and a name', () => {
   for (const [typed, url, name] of [

@@ -1,11 +1,11 @@
 // Grafana's dashboards become ours. What would show other figures, names or units says so instead.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { checkDashboard } from '../../src/core/dashboards/dashboard.ts';
-import { isOfGrafana } from '../../src/core/dashboards/grafana/json.ts';
-import { translateDashboard } from '../../src/core/dashboards/grafana/translate.ts';
-import { finish } from '../../src/core/work.ts';
-import { GRAFANA_DASHBOARD, OLD_GRAFANA_DASHBOARD } from '../support/grafana-dashboards.ts';
+import { checkDashboard } from '../../../src/core/features/saved-dashboards/dashboard.ts';
+import { isOfGrafana } from '../../../src/core/features/saved-dashboards/grafana/json.ts';
+import { translateDashboard } from '../../../src/core/features/saved-dashboards/grafana/translate.ts';
+import { finish } from '../../../src/core/base/work.ts';
+import { GRAFANA_DASHBOARD, OLD_GRAFANA_DASHBOARD } from '../../support/grafana-dashboards.ts';
 
 function translate(json: object, fileName?: string) {
   const found = finish(translateDashboard(json, fileName));

@@ -1,11 +1,11 @@
 // An import, or the removal of a broker, begins only if retention will keep all samples.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { freePortBase } from '../../scenarios/engine/live/ports.ts';
-import { checkRoom } from '../../src/cli/cluster/cluster-remove.ts';
-import { checkCluster } from '../../src/cli/prometheus/import-checks.ts';
-import { describeError } from '../../src/core/errors.ts';
-import { DAY_MS, HOUR_MS } from '../../src/core/units.ts';
+import { freePortBase } from '../../../scenarios/engine/live/ports.ts';
+import { checkRoom } from '../../../src/cli/manage/cluster/cluster-remove.ts';
+import { checkCluster } from '../../../src/cli/prometheus/import-checks.ts';
+import { describeError } from '../../../src/core/base/errors.ts';
+import { DAY_MS, HOUR_MS } from '../../../src/core/base/text/units.ts';
 
 const MB = 1024 ** 2;
 const NOON = Date.UTC(2026, 0, 1, 12);

@@ -1,8 +1,8 @@
 // The starts of a job, by the rules in Debian's cron(8) and crontab(5).
 import { strict as assert } from 'node:assert';
 import { suite } from 'uvu';
-import { nextStart } from '../../src/actors/checks/schedule.ts';
-import { newCheckFormat } from '../../src/cli/checks/check-files.ts';
+import { nextStart } from '../../../src/actors/features/checks/schedule.ts';
+import { newCheckFormat } from '../../../src/cli/manage/checks/check-files.ts';
 
 const test = suite('the schedule of a job');
 

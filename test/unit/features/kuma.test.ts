@@ -1,9 +1,9 @@
 // A monitor of Uptime Kuma becomes a check with the same meaning, or says why not.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { checkJson } from '../../src/core/checks/check.ts';
-import { translateMonitors } from '../../src/core/checks/kuma.ts';
-import { KUMA_MONITORS, kumaMonitors } from '../support/kuma-monitors.ts';
+import { checkJson } from '../../../src/core/features/checks/check.ts';
+import { translateMonitors } from '../../../src/core/features/checks/kuma.ts';
+import { KUMA_MONITORS, kumaMonitors } from '../../support/kuma-monitors.ts';
 
 const translate = (monitors: object[]): Record<string, unknown>[] =>
   translateMonitors(monitors).map((one) =>

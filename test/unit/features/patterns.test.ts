@@ -2,11 +2,11 @@
 import { strict as assert } from 'node:assert';
 import fc from 'fast-check';
 import { test } from 'uvu';
-import { checkDashboard } from '../../src/core/dashboards/dashboard.ts';
-import { translateDashboard } from '../../src/core/dashboards/grafana/translate.ts';
-import { compilePattern } from '../../src/core/dashboards/patterns.ts';
-import { fillVariables } from '../../src/core/dashboards/variables.ts';
-import { finish, type Work } from '../../src/core/work.ts';
+import { checkDashboard } from '../../../src/core/features/saved-dashboards/dashboard.ts';
+import { translateDashboard } from '../../../src/core/features/saved-dashboards/grafana/translate.ts';
+import { compilePattern } from '../../../src/core/features/saved-dashboards/patterns.ts';
+import { fillVariables } from '../../../src/core/features/saved-dashboards/variables.ts';
+import { finish, type Work } from '../../../src/core/base/work.ts';
 
 const UP = { type: 'timeseries', targets: [{ expr: 'up' }] };
 const withOverrides = (...patterns: string[]) => ({

@@ -1,11 +1,11 @@
 import { strict as assert } from 'node:assert';
 import type { Arbitrary } from 'fast-check';
 import { test } from 'uvu';
-import { crc32c } from '../../src/core/crc32c.ts';
-import { type Cursor, decodeCursor, encodeCursor, NOT_BEGUN } from '../../src/core/cursor.ts';
-import { VedetteError } from '../../src/core/errors.ts';
-import type { ClusterId } from '../../src/core/ids.ts';
-import { fc } from '../support/fast-check.ts';
+import { crc32c } from '../../../src/core/base/crc32c.ts';
+import { type Cursor, decodeCursor, encodeCursor, NOT_BEGUN } from '../../../src/core/data/cluster/cursor.ts';
+import { VedetteError } from '../../../src/core/base/errors.ts';
+import type { ClusterId } from '../../../src/core/base/ids.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const CLUSTER = 'a-cluster' as ClusterId;
 const OTHER = 'another-cluster' as ClusterId;

@@ -1,10 +1,10 @@
 // The points of an answer have the same text that JavaScript gives their numbers.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { numberText } from '../../src/core/promql/literals.ts';
-import { PointOutput } from '../../src/core/promql/point-output.ts';
-import { finish } from '../../src/core/work.ts';
-import { fc } from '../support/fast-check.ts';
+import { numberText } from '../../../src/core/data/promql/literals.ts';
+import { PointOutput } from '../../../src/core/data/promql/point-output.ts';
+import { finish } from '../../../src/core/base/work.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const time = fc.oneof(
   fc.integer({ min: 0.99e12, max: 4.3e12 }),

@@ -1,14 +1,14 @@
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { hostCheck } from '../../src/actors/access/tokens.ts';
-import { parseSeriesName, seriesName } from '../../src/actors/redis/series-names.ts';
-import type { SeriesKind } from '../../src/core/frame.ts';
-import { hostMetrics } from '../../src/core/host-metrics.ts';
-import { parseReportedHostId } from '../../src/core/ids.ts';
-import { formerHostId, hostIdFrom, instanceName, mayBeFormerId } from '../../src/core/instances.ts';
-import { prometheusName, promqlLabel, promqlName } from '../../src/core/prometheus/names.ts';
-import { fromPromqlLabels, toPromqlLabels } from '../../src/core/prometheus/series.ts';
-import { fc } from '../support/fast-check.ts';
+import { hostCheck } from '../../../src/actors/cluster/access/tokens.ts';
+import { parseSeriesName, seriesName } from '../../../src/actors/storage/redis/series-names.ts';
+import type { SeriesKind } from '../../../src/core/data/model/frame.ts';
+import { hostMetrics } from '../../../src/core/data/model/host-metrics.ts';
+import { parseReportedHostId } from '../../../src/core/base/ids.ts';
+import { formerHostId, hostIdFrom, instanceName, mayBeFormerId } from '../../../src/core/base/instances.ts';
+import { prometheusName, promqlLabel, promqlName } from '../../../src/core/data/prometheus/names.ts';
+import { fromPromqlLabels, toPromqlLabels } from '../../../src/core/data/prometheus/series.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const test = suite('names in Prometheus');
 

@@ -1,10 +1,10 @@
 // A query over a long range reads the samples in its windows, and hardly any between them.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { firstAfter } from '../../src/core/promql/first-after.ts';
-import { type Selection, selectSteps } from '../../src/core/promql/select.ts';
-import { finish } from '../../src/core/work.ts';
-import { createRandom } from '../../src/streams/random.ts';
+import { firstAfter } from '../../../src/core/data/promql/first-after.ts';
+import { type Selection, selectSteps } from '../../../src/core/data/promql/select.ts';
+import { finish } from '../../../src/core/base/work.ts';
+import { createRandom } from '../../../src/streams/random.ts';
 
 const test = suite('windows of PromQL');
 const SCRAPE_MS = 15_000;

@@ -1,27 +1,27 @@
 // level: slow
-// No query holds the event loop (core/work.ts). V8 counts the blocks of code that run between two chances to pause, so the test does not
+// No query holds the event loop (core/base/work.ts). V8 counts the blocks of code that run between two chances to pause, so the test does not
 // depend on time, nor on the figures that the work reports about itself.
 // watchdog: 180s
 import { Session } from 'node:inspector';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { SelectedSeries } from '../../src/core/promql/evaluate.ts';
-import type { Work } from '../../src/core/work.ts';
+import type { SelectedSeries } from '../../../src/core/data/promql/evaluate.ts';
+import type { Work } from '../../../src/core/base/work.ts';
 
 // V8 counts only in code that it compiles afterwards.
 const session = new Session();
 session.connect();
 session.post('Profiler.enable');
 session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: true });
-const { everyQuery } = await import('../../bench/support/promql-table.ts');
-const { encodeResult } = await import('../../src/actors/promql/encode-result.ts');
-const { plan } = await import('../../src/actors/reader/plan.ts');
-const { parseFunction } = await import('../../src/core/compute/functions.ts');
-const { evaluate } = await import('../../src/core/promql/evaluate.ts');
-const { compileMatchers, resolved } = await import('../../src/core/promql/matchers.ts');
-const { parseQuery } = await import('../../src/core/promql/parse.ts');
-const { selectSteps } = await import('../../src/core/promql/select.ts');
-const { SLICE } = await import('../../src/core/work.ts');
+const { everyQuery } = await import('../../../bench/support/promql-table.ts');
+const { encodeResult } = await import('../../../src/actors/query/promql/encode-result.ts');
+const { plan } = await import('../../../src/actors/query/reader/plan.ts');
+const { parseFunction } = await import('../../../src/core/data/compute/functions.ts');
+const { evaluate } = await import('../../../src/core/data/promql/evaluate.ts');
+const { compileMatchers, resolved } = await import('../../../src/core/data/promql/matchers.ts');
+const { parseQuery } = await import('../../../src/core/data/promql/parse.ts');
+const { selectSteps } = await import('../../../src/core/data/promql/select.ts');
+const { SLICE } = await import('../../../src/core/base/work.ts');
 
 const test = suite('the work between two pauses of a query');
 

@@ -2,16 +2,16 @@
 import { setImmediate } from 'node:timers/promises';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { BrokerHistory } from '../../src/actors/history/broker-history.ts';
-import { createInlinePool } from '../../src/actors/compute/reduce-pool.ts';
-import { createReader } from '../../src/actors/reader/create-reader.ts';
-import type { ReadableShard } from '../../src/actors/reader/reader.ts';
-import { createWindowBudget } from '../../src/actors/shard/window/window-budget.ts';
-import { reduce as reduceJob } from '../../src/core/compute/reduce.ts';
-import { parseFunction } from '../../src/core/compute/functions.ts';
-import type { PartialResult } from '../../src/core/compute/partial.ts';
-import { invalidArgument, unavailable } from '../../src/core/errors.ts';
-import { emptyStore } from '../support/rows.ts';
+import type { BrokerHistory } from '../../../src/actors/storage/history/broker-history.ts';
+import { createInlinePool } from '../../../src/actors/query/pool/reduce-pool.ts';
+import { createReader } from '../../../src/actors/query/reader/create-reader.ts';
+import type { ReadableShard } from '../../../src/actors/query/reader/reader.ts';
+import { createWindowBudget } from '../../../src/actors/cluster/shard/window/window-budget.ts';
+import { reduce as reduceJob } from '../../../src/core/data/compute/reduce.ts';
+import { parseFunction } from '../../../src/core/data/compute/functions.ts';
+import type { PartialResult } from '../../../src/core/data/compute/partial.ts';
+import { invalidArgument, unavailable } from '../../../src/core/base/errors.ts';
+import { emptyStore } from '../../support/rows.ts';
 
 const test = suite('reduce-files');
 

@@ -1,10 +1,10 @@
 // "What changed?" for the series of PostgreSQL, Redis and nginx. They come by remote write 1.0, which does not say what a counter is.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { measure } from '../../src/core/explain/points.ts';
-import { compare } from '../../src/core/explain/score.ts';
-import { changeSentence } from '../../src/core/explain/sentences.ts';
-import { fromPromqlLabels } from '../../src/core/prometheus/series.ts';
+import { measure } from '../../../src/core/features/explain/points.ts';
+import { compare } from '../../../src/core/features/explain/score.ts';
+import { changeSentence } from '../../../src/core/features/explain/sentences.ts';
+import { fromPromqlLabels } from '../../../src/core/data/prometheus/series.ts';
 
 const test = suite('changes of services');
 const START_MS = 1_800_000_000_000;

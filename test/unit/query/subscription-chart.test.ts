@@ -5,10 +5,10 @@ import {
   type SubscriptionEffect,
   type SubscriptionEvent,
   subscriptionMachine,
-} from '../../src/machines/subscription.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { runMachine, type Untimed } from '../../src/streams/run-machine.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+} from '../../../src/machines/subscription.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { runMachine, type Untimed } from '../../../src/streams/charts/run-machine.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 type ChartEvent = Untimed<SubscriptionEvent>;
 

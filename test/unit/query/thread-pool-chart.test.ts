@@ -1,12 +1,12 @@
 // The life cycle of the Top-K pool. test/contract/reduce-pools has its real threads.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { limits } from '../../src/core/limits.ts';
-import { type ThreadPoolEvent, threadPoolMachine } from '../../src/machines/thread-pool.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { runMachine } from '../../src/streams/run-machine.ts';
-import { statePaths } from '../../src/streams/transition.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { type ThreadPoolEvent, threadPoolMachine } from '../../../src/machines/thread-pool.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { runMachine } from '../../../src/streams/charts/run-machine.ts';
+import { statePaths } from '../../../src/streams/charts/transition.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 type Step = ThreadPoolEvent['type'] | 'wait';
 

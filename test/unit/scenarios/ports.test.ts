@@ -1,7 +1,7 @@
 // Tests get free ports that no other test uses at the same time.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { freePortBase, holdPort } from '../../scenarios/engine/live/ports.ts';
+import { freePortBase, holdPort } from '../../../scenarios/engine/live/ports.ts';
 
 const test = suite('ports of tests');
 

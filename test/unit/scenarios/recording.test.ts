@@ -3,15 +3,15 @@
 import { gzipSync } from 'node:zlib';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { scenario } from '../../scenarios/engine/format/scenario.ts';
-import { replay } from '../../scenarios/engine/sim/replay.ts';
-import { parseScenario } from '../../scenarios/engine/sim/scenario-file.ts';
-import { simulate } from '../../scenarios/engine/world/simulate.ts';
-import { createRecorder } from '../../src/actors/inspector/recorder.ts';
-import { decodeRecording, encodeRecording } from '../../src/actors/inspector/recording-file.ts';
-import { momentsOf, nextMoment, previousMoment } from '../../web/src/pages/inspector/steps.ts';
-import { tracksOf } from '../../web/src/pages/inspector/recording-source.ts';
-import { stateAt } from '../../web/src/pages/inspector/track.ts';
+import { scenario } from '../../../scenarios/engine/format/scenario.ts';
+import { replay } from '../../../scenarios/engine/sim/replay.ts';
+import { parseScenario } from '../../../scenarios/engine/sim/scenario-file.ts';
+import { simulate } from '../../../scenarios/engine/world/simulate.ts';
+import { createRecorder } from '../../../src/actors/base/inspector/recorder.ts';
+import { decodeRecording, encodeRecording } from '../../../src/actors/base/inspector/recording-file.ts';
+import { momentsOf, nextMoment, previousMoment } from '../../../web/src/pages/inspector/steps.ts';
+import { tracksOf } from '../../../web/src/pages/inspector/recording-source.ts';
+import { stateAt } from '../../../web/src/pages/inspector/track.ts';
 
 const test = suite('recording');
 

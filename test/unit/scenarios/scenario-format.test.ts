@@ -3,10 +3,10 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { planText } from '../../scenarios/engine/format/plan.ts';
-import { scenario, scenarioSchema } from '../../scenarios/engine/format/scenario.ts';
-import { readYaml } from '../../scenarios/engine/yaml-file.ts';
-import { typesOf } from '../support/schema-types.ts';
+import { planText } from '../../../scenarios/engine/format/plan.ts';
+import { scenario, scenarioSchema } from '../../../scenarios/engine/format/scenario.ts';
+import { readYaml } from '../../../scenarios/engine/yaml-file.ts';
+import { typesOf } from '../../support/schema-types.ts';
 
 const parse = (text: string) => readYaml(text, 'x.yaml', (value, path) => scenario.read(value, path));
 

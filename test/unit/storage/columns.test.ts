@@ -1,11 +1,11 @@
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { isNative } from '../../src/actors/stores/native-functions.ts';
-import { COLUMN_MAX, halvesOf } from '../../src/core/blocks/column.ts';
-import { CHECKSUM_BYTES } from '../../src/core/blocks/format.ts';
-import { STALE } from '../../src/core/series/sample-record.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { bitsOf, columnOf, READERS, readColumn } from '../support/blocks.ts';
+import { isNative } from '../../../src/actors/base/stores/native-functions.ts';
+import { COLUMN_MAX, halvesOf } from '../../../src/core/data/blocks/column.ts';
+import { CHECKSUM_BYTES } from '../../../src/core/data/blocks/format.ts';
+import { STALE } from '../../../src/core/data/series/sample-record.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { bitsOf, columnOf, READERS, readColumn } from '../../support/blocks.ts';
 
 const random = createRandom(`columns ${process.env['PROPERTY_SEED'] ?? ''}`);
 const pick = <T>(items: readonly T[]): T => items[random.integer(0, items.length - 1)] as T;

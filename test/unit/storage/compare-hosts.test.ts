@@ -1,8 +1,8 @@
 // `vedette storage verify` and `repair` for all hosts, while brokers are slow and leaders write.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { compareHosts } from '../../src/actors/redis/compare-hosts.ts';
-import type { HostId } from '../../src/core/ids.ts';
+import { compareHosts } from '../../../src/actors/storage/redis/compare-hosts.ts';
+import type { HostId } from '../../../src/core/base/ids.ts';
 
 const [A, B] = ['a', 'b'] as HostId[];
 

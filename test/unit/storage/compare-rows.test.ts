@@ -1,12 +1,12 @@
 // `vedette storage verify` and `repair` for one host.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { createComparison } from '../../src/actors/redis/compare.ts';
-import type { ClusterId, HostId } from '../../src/core/ids.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { createRealClock } from '../../src/streams/real-clock.ts';
-import { promisified } from '../contract/row-store-contract.ts';
-import { createMemoryRowStore } from '../../scenarios/engine/world/memory-row-store.ts';
+import { createComparison } from '../../../src/actors/storage/redis/compare.ts';
+import type { ClusterId, HostId } from '../../../src/core/base/ids.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { createRealClock } from '../../../src/streams/time/real-clock.ts';
+import { promisified } from '../../contract/row-store-contract.ts';
+import { createMemoryRowStore } from '../../../scenarios/engine/world/memory-row-store.ts';
 
 const A = 'a' as HostId;
 const CLUSTER = 'c1' as ClusterId;

@@ -2,16 +2,16 @@
 import { writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createFileExchange } from '../../src/actors/history/file-exchange.ts';
-import type { HistoryEngine } from '../../src/actors/history/history-engine.ts';
-import type { HistoryStore } from '../../src/actors/history/history-store.ts';
-import type { Disk } from '../../src/actors/stores/disk.ts';
-import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
-import { crc32c } from '../../src/core/crc32c.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { openStore, shared } from '../support/open-store.ts';
-import { tempDirectory } from '../support/temp.ts';
+import { createFileExchange } from '../../../src/actors/storage/history/files/file-exchange.ts';
+import type { HistoryEngine } from '../../../src/actors/storage/history/engine/history-engine.ts';
+import type { HistoryStore } from '../../../src/actors/storage/history/history-store.ts';
+import type { Disk } from '../../../src/actors/base/stores/disk/disk.ts';
+import { createNodeDisk } from '../../../src/actors/base/stores/disk/node-disk.ts';
+import { crc32c } from '../../../src/core/base/crc32c.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { openStore, shared } from '../../support/open-store.ts';
+import { tempDirectory } from '../../support/temp.ts';
 
 const test = suite('failing history');
 

@@ -1,11 +1,11 @@
 // All reasons to reject a frame, and their codes.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { schemaOf } from '../../src/actors/shard/schemas.ts';
-import { type AnnouncedSchema, checkFrame, checkSchema } from '../../src/core/frame-check.ts';
-import { limits } from '../../src/core/limits.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { valuesOf } from '../support/rows.ts';
+import { schemaOf } from '../../../src/actors/cluster/shard/schemas.ts';
+import { type AnnouncedSchema, checkFrame, checkSchema } from '../../../src/core/data/model/frame-check.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { valuesOf } from '../../support/rows.ts';
 
 const test = suite('frame check');
 const NOW = 1_700_000_000_000;

@@ -1,17 +1,17 @@
 // The charts of the history, event by event: the writer of a shard's files, and the process that reads and writes them.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { createEngineClient, type EngineProcesses } from '../../src/actors/history/engine-client.ts';
+import { createEngineClient, type EngineProcesses } from '../../../src/actors/storage/history/engine/engine-client.ts';
 import {
   type OnDemandProcessEffect,
   type OnDemandProcessEvent,
   onDemandProcessMachine,
-} from '../../src/machines/on-demand-process.ts';
-import { type PartWriterEffect, type PartWriterEvent, partWriterMachine } from '../../src/machines/part-writer.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { runMachine } from '../../src/streams/run-machine.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+} from '../../../src/machines/on-demand-process.ts';
+import { type PartWriterEffect, type PartWriterEvent, partWriterMachine } from '../../../src/machines/part-writer.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { runMachine } from '../../../src/streams/charts/run-machine.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 /** Returns the state, the effects of the last event, the numbers of waiting parts and of failures, and the reason for the last failure. */
 function writerAfter(events: readonly PartWriterEvent['type'][]) {

@@ -5,10 +5,10 @@ import protobuf from 'protobufjs/minimal.js';
 import SnappyJS from 'snappyjs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { copySlice, exitCodeOf, type Tally } from '../../src/cli/prometheus/copy-slice.ts';
-import { openPrometheus } from '../../src/cli/prometheus/systems.ts';
-import { crc32c } from '../../src/core/crc32c.ts';
-import { prometheus } from '../../src/core/proto.ts';
+import { copySlice, exitCodeOf, type Tally } from '../../../src/cli/prometheus/copy-slice.ts';
+import { openPrometheus } from '../../../src/cli/prometheus/systems.ts';
+import { crc32c } from '../../../src/core/base/crc32c.ts';
+import { prometheus } from '../../../src/core/data/proto/proto.ts';
 
 const START = 1_700_000_000_000;
 const TIMES = [0, 15e3, 30e3, 45e3, 60e3, 75_003, 90e3, 105e3, 420e3, 435e3, 9_435e3, 9_450e3, 9_465e3];

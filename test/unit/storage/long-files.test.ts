@@ -1,14 +1,14 @@
 // Files with many series grow beyond the usual size, and a merge leaves one rollup for each minute.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { ROLLUP_COLUMNS, type Rollups } from '../../src/core/blocks/rollup-chunk.ts';
-import { joinMinutes } from '../../src/core/history/join-minutes.ts';
-import { PartCutter } from '../../src/core/history/part-cutter.ts';
-import { rollUp } from '../../src/core/history/rollup.ts';
-import { joined } from '../../src/core/history/series-runs.ts';
-import { MINUTE_MS } from '../../src/core/units.ts';
-import { fc } from '../support/fast-check.ts';
-import { hostRows } from '../support/rows.ts';
+import { ROLLUP_COLUMNS, type Rollups } from '../../../src/core/data/blocks/rollup-chunk.ts';
+import { joinMinutes } from '../../../src/core/data/history/join-minutes.ts';
+import { PartCutter } from '../../../src/core/data/history/part-cutter.ts';
+import { rollUp } from '../../../src/core/data/history/rollup.ts';
+import { joined } from '../../../src/core/data/history/series-runs.ts';
+import { MINUTE_MS } from '../../../src/core/base/text/units.ts';
+import { fc } from '../../support/fast-check.ts';
+import { hostRows } from '../../support/rows.ts';
 
 const SERIES = Array.from(
   { length: 2048 },

@@ -1,8 +1,8 @@
 // Which history files are merged.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { historyFile, mayHave, parseHistoryFile } from '../../src/core/history/files.ts';
-import { mergedTimes, planMerge, type SizedFile } from '../../src/core/history/merge-plan.ts';
+import { historyFile, mayHave, parseHistoryFile } from '../../../src/core/data/history/files.ts';
+import { mergedTimes, planMerge, type SizedFile } from '../../../src/core/data/history/merge-plan.ts';
 
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;

@@ -2,15 +2,15 @@
 // are packed and unpacked.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { FigurePlan } from '../../src/actors/shard/hosts/figure-plan.ts';
-import { schemaOf } from '../../src/actors/shard/schemas.ts';
-import { SampleFilter } from '../../src/actors/shard/series/sample-filter.ts';
-import { SeriesMemory } from '../../src/actors/shard/series/series-memory.ts';
-import { createSeriesDecoder, encodeSeries } from '../../src/actors/shard/series/series-snapshot.ts';
-import { SeriesStore, type StoredSeries } from '../../src/actors/shard/series/series-store.ts';
-import type { BrokerId, HostId } from '../../src/core/ids.ts';
-import { ColumnCursor } from '../../src/core/series/column-codec.ts';
-import { createRandom } from '../../src/streams/random.ts';
+import { FigurePlan } from '../../../src/actors/cluster/shard/hosts/figure-plan.ts';
+import { schemaOf } from '../../../src/actors/cluster/shard/schemas.ts';
+import { SampleFilter } from '../../../src/actors/cluster/shard/series/sample-filter.ts';
+import { SeriesMemory } from '../../../src/actors/cluster/shard/series/series-memory.ts';
+import { createSeriesDecoder, encodeSeries } from '../../../src/actors/cluster/shard/series/series-snapshot.ts';
+import { SeriesStore, type StoredSeries } from '../../../src/actors/cluster/shard/series/series-store.ts';
+import type { BrokerId, HostId } from '../../../src/core/base/ids.ts';
+import { ColumnCursor } from '../../../src/core/data/series/column-codec.ts';
+import { createRandom } from '../../../src/streams/random.ts';
 
 const test = suite('old samples');
 const NOW = Date.UTC(2026, 11, 10);

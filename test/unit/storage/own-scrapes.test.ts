@@ -1,8 +1,8 @@
 // An import leaves out only the samples that vedette has scraped itself.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { isWithin, ownScrapes } from '../../src/cli/prometheus/own-scrapes.ts';
-import type { Api } from '../../src/cli/prometheus/systems.ts';
+import { isWithin, ownScrapes } from '../../../src/cli/prometheus/own-scrapes.ts';
+import type { Api } from '../../../src/cli/prometheus/systems.ts';
 
 const TARGET = { job: 'node', instance: 'db:9100' };
 const NOON = Date.UTC(2026, 0, 1, 12);

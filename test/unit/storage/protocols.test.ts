@@ -1,18 +1,18 @@
 // Reading and writing samples in the protocols of other programs: remote write, OTLP, and the text format of Prometheus.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { type HostRows, type SeriesDefinition } from '../../src/core/frame.ts';
-import type { HostId } from '../../src/core/ids.ts';
-import { opentelemetry, prometheus } from '../../src/core/proto.ts';
-import { reportFromOtlp } from '../../src/core/protocols/otlp-metrics.ts';
-import { reportFromRemoteWrite } from '../support/remote-write.ts';
-import type { Report } from '../../src/core/protocols/reported-series.ts';
-import { WriteRequestDraft } from '../../src/core/protocols/encode-write-request.ts';
-import { SentSeries } from '../../src/core/protocols/sent-series.ts';
-import { seriesKey } from '../../src/core/names.ts';
-import { finish } from '../../src/core/work.ts';
-import { pack } from '../../src/core/series-codec.ts';
-import { schemaOf } from '../../src/actors/shard/schemas.ts';
+import { type HostRows, type SeriesDefinition } from '../../../src/core/data/model/frame.ts';
+import type { HostId } from '../../../src/core/base/ids.ts';
+import { opentelemetry, prometheus } from '../../../src/core/data/proto/proto.ts';
+import { reportFromOtlp } from '../../../src/core/data/protocols/otlp-metrics.ts';
+import { reportFromRemoteWrite } from '../../support/remote-write.ts';
+import type { Report } from '../../../src/core/data/protocols/reported-series.ts';
+import { WriteRequestDraft } from '../../../src/core/data/protocols/encode-write-request.ts';
+import { SentSeries } from '../../../src/core/data/protocols/sent-series.ts';
+import { seriesKey } from '../../../src/core/data/model/names.ts';
+import { finish } from '../../../src/core/base/work.ts';
+import { pack } from '../../../src/core/data/model/series-codec.ts';
+import { schemaOf } from '../../../src/actors/cluster/shard/schemas.ts';
 
 const { ExportMetricsServiceRequest } = opentelemetry.proto.collector.metrics.v1;
 

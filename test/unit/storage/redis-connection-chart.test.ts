@@ -5,11 +5,11 @@ import {
   type RedisConnectionEffect,
   type RedisConnectionEvent,
   redisConnectionMachine,
-} from '../../src/machines/redis-connection.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { statePaths } from '../../src/streams/transition.ts';
-import { runMachine, type Untimed } from '../../src/streams/run-machine.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+} from '../../../src/machines/redis-connection.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { statePaths } from '../../../src/streams/charts/transition.ts';
+import { runMachine, type Untimed } from '../../../src/streams/charts/run-machine.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 type ConnectionEvent = Untimed<RedisConnectionEvent>;
 /** An event, or a number of milliseconds to wait. */

@@ -6,12 +6,12 @@ import {
   redisCommand,
   type RedisCommand,
   type RedisLinkEvents,
-} from '../../src/actors/redis/link.ts';
-import { createPool } from '../../src/actors/redis/pool.ts';
-import type { RedisMode } from '../../src/core/storage-url.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+} from '../../../src/actors/storage/redis/link.ts';
+import { createPool } from '../../../src/actors/storage/redis/pool.ts';
+import type { RedisMode } from '../../../src/core/base/net/storage-url.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 const test = suite('pool of connections to Redis');
 

@@ -1,11 +1,11 @@
 // Reading from a replica of Redis that is behind its primary.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import type { RedisPool } from '../../src/actors/redis/pool.ts';
-import { createRedisStore } from '../../src/actors/redis/redis-store.ts';
-import type { HostId } from '../../src/core/ids.ts';
-import { parseStorageUrl, type RedisStorage } from '../../src/core/storage-url.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import type { RedisPool } from '../../../src/actors/storage/redis/pool.ts';
+import { createRedisStore } from '../../../src/actors/storage/redis/redis-store.ts';
+import type { HostId } from '../../../src/core/base/ids.ts';
+import { parseStorageUrl, type RedisStorage } from '../../../src/core/base/net/storage-url.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 test('a host is read from the primary only if the replica lacks it', () => {
   const clock = createVirtualClock();

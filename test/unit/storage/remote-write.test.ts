@@ -1,14 +1,14 @@
 // How the series of remote writes are recognized, and become records.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { seriesKey } from '../../src/core/names.ts';
-import { prometheus } from '../../src/core/proto.ts';
-import { LabelCache } from '../../src/core/protocols/label-cache.ts';
-import type { Report } from '../../src/core/protocols/reported-series.ts';
-import { SeriesBlocks } from '../../src/core/protocols/series-blocks.ts';
-import { STALE } from '../../src/core/series/sample-record.ts';
-import { finish } from '../../src/core/work.ts';
-import { reportFromRemoteWrite } from '../support/remote-write.ts';
+import { seriesKey } from '../../../src/core/data/model/names.ts';
+import { prometheus } from '../../../src/core/data/proto/proto.ts';
+import { LabelCache } from '../../../src/core/data/protocols/label-cache.ts';
+import type { Report } from '../../../src/core/data/protocols/reported-series.ts';
+import { SeriesBlocks } from '../../../src/core/data/protocols/series-blocks.ts';
+import { STALE } from '../../../src/core/data/series/sample-record.ts';
+import { finish } from '../../../src/core/base/work.ts';
+import { reportFromRemoteWrite } from '../../support/remote-write.ts';
 
 /** A field with a length below 128. */
 const field = (number: number, ...parts: (string | readonly number[])[]): number[] => {

@@ -5,11 +5,11 @@ import {
   type ReportSessionEffect,
   type ReportSessionEvent,
   reportSessionMachine,
-} from '../../src/machines/report-session.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { statePaths } from '../../src/streams/transition.ts';
-import { runMachine } from '../../src/streams/run-machine.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+} from '../../../src/machines/report-session.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { statePaths } from '../../../src/streams/charts/transition.ts';
+import { runMachine } from '../../../src/streams/charts/run-machine.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 type Type = ReportSessionEvent['type'];
 

@@ -3,32 +3,32 @@
 import { Subject } from 'rxjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { defaultConfig } from '../../src/actors/control/cluster-config.ts';
-import type { Directory } from '../../src/actors/shard/directory.ts';
-import { createIngest } from '../../src/actors/ingest/ingest.ts';
-import { openReportSession } from '../../src/actors/ingest/report-session.ts';
-import { createRouter } from '../../src/actors/ingest/router.ts';
-import type { RowQueue } from '../../src/actors/ingest/row-queue.ts';
-import { Turns } from '../../src/actors/ingest/turns.ts';
-import type { ReportCall } from '../../src/actors/api/monitor-service.ts';
+import { defaultConfig } from '../../../src/actors/cluster/control/cluster-config.ts';
+import type { Directory } from '../../../src/actors/cluster/shard/directory.ts';
+import { createIngest } from '../../../src/actors/storage/ingest/ingest.ts';
+import { openReportSession } from '../../../src/actors/storage/ingest/report-session.ts';
+import { createRouter } from '../../../src/actors/storage/ingest/router.ts';
+import type { RowQueue } from '../../../src/actors/storage/ingest/row-queue.ts';
+import { Turns } from '../../../src/actors/storage/ingest/turns.ts';
+import type { ReportCall } from '../../../src/actors/base/api/monitor-service.ts';
 import {
   decodeProposal,
   encodeProposal,
   type ProposalOutcome,
   type RowProposal,
-} from '../../src/actors/shard/row-proposal.ts';
-import { createSchemaCache, type SchemaCache, schemaOf } from '../../src/actors/shard/schemas.ts';
-import { unavailable, type VedetteError } from '../../src/core/errors.ts';
-import type { BrokerId, ShardId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { notDone } from '../../src/core/outcome.ts';
-import { vedette } from '../../src/core/proto.ts';
-import { unpack } from '../../src/core/series-codec.ts';
-import type { Clock } from '../../src/streams/clock.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { createRandom, type Random } from '../../src/streams/random.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { hostRows } from '../support/rows.ts';
+} from '../../../src/actors/cluster/shard/row-proposal.ts';
+import { createSchemaCache, type SchemaCache, schemaOf } from '../../../src/actors/cluster/shard/schemas.ts';
+import { unavailable, type VedetteError } from '../../../src/core/base/errors.ts';
+import type { BrokerId, ShardId } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { notDone } from '../../../src/core/data/cluster/outcome.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { unpack } from '../../../src/core/data/model/series-codec.ts';
+import type { Clock } from '../../../src/streams/time/clock.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { createRandom, type Random } from '../../../src/streams/random.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { hostRows } from '../../support/rows.ts';
 
 type Queue = Omit<RowQueue, 'stop'>;
 

@@ -1,21 +1,21 @@
 // Rows as differences, and schemas as changes: nothing is rounded, and wrong ones cost little.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { defaultConfig } from '../../src/actors/control/cluster-config.ts';
-import { createBatchCheck } from '../../src/actors/ingest/batch-check.ts';
-import { createSchemaOffer } from '../../src/actors/ingest/schema-offer.ts';
-import { createSchemaTable } from '../../src/actors/shard/schema-table.ts';
-import { createSchemaCache, schemaOf } from '../../src/actors/shard/schemas.ts';
-import type { Schema } from '../../src/core/frame.ts';
-import type { ShardId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import type { vedette } from '../../src/core/proto.ts';
-import { DeltaReader, DeltaWriter } from '../../src/core/row-deltas.ts';
-import { applyRuns, changeBetween } from '../../src/core/schema-change.ts';
-import { seriesToProto, unpack } from '../../src/core/series-codec.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { series } from '../support/fake-shard.ts';
-import { fc } from '../support/fast-check.ts';
+import { defaultConfig } from '../../../src/actors/cluster/control/cluster-config.ts';
+import { createBatchCheck } from '../../../src/actors/storage/ingest/batch-check.ts';
+import { createSchemaOffer } from '../../../src/actors/storage/ingest/schema-offer.ts';
+import { createSchemaTable } from '../../../src/actors/cluster/shard/schema-table.ts';
+import { createSchemaCache, schemaOf } from '../../../src/actors/cluster/shard/schemas.ts';
+import type { Schema } from '../../../src/core/data/model/frame.ts';
+import type { ShardId } from '../../../src/core/base/ids.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import type { vedette } from '../../../src/core/data/proto/proto.ts';
+import { DeltaReader, DeltaWriter } from '../../../src/core/data/model/row-deltas.ts';
+import { applyRuns, changeBetween } from '../../../src/core/data/model/schema-change.ts';
+import { seriesToProto, unpack } from '../../../src/core/data/model/series-codec.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { series } from '../../support/fake-shard.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const test = suite('row deltas');
 const NOW = 1_700_000_000_000;

@@ -1,12 +1,12 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type Samples, TOO_LARGE } from '../../src/actors/redis/merge-row.ts';
-import { createRowEncoder, parseRow } from '../../src/actors/redis/row-json.ts';
-import { mergeDescriptions, parseSeriesName, seriesName } from '../../src/actors/redis/series-names.ts';
-import { schemaOf } from '../../src/actors/shard/schemas.ts';
-import type { SeriesDefinition } from '../../src/core/frame.ts';
-import { finish } from '../../src/core/work.ts';
-import { fc } from '../support/fast-check.ts';
+import { type Samples, TOO_LARGE } from '../../../src/actors/storage/redis/merge-row.ts';
+import { createRowEncoder, parseRow } from '../../../src/actors/storage/redis/row-json.ts';
+import { mergeDescriptions, parseSeriesName, seriesName } from '../../../src/actors/storage/redis/series-names.ts';
+import { schemaOf } from '../../../src/actors/cluster/shard/schemas.ts';
+import type { SeriesDefinition } from '../../../src/core/data/model/frame.ts';
+import { finish } from '../../../src/core/base/work.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const series = (metric: string, labels: Record<string, string> = {}): SeriesDefinition => ({
   metric,

@@ -1,10 +1,10 @@
 // Processing rows takes a limited part of each turn of the event loop, so that urgent work is not delayed.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { createRowQueue } from '../../src/actors/ingest/row-queue.ts';
-import { limits } from '../../src/core/limits.ts';
-import type { Clock } from '../../src/streams/clock.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { createRowQueue } from '../../../src/actors/storage/ingest/row-queue.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import type { Clock } from '../../../src/streams/time/clock.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 const { turnMs, waitingBytesMax } = limits.rowQueue;
 

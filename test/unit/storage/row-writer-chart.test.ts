@@ -1,10 +1,10 @@
 // The chart of a shard's writer, event by event.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { type RowWriterEffect, type RowWriterEvent, rowWriterMachine } from '../../src/machines/row-writer.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { runMachine } from '../../src/streams/run-machine.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { type RowWriterEffect, type RowWriterEvent, rowWriterMachine } from '../../../src/machines/row-writer.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { runMachine } from '../../../src/streams/charts/run-machine.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 type Type = RowWriterEvent['type'];
 

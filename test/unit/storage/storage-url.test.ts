@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { parseStorageUrl, type RedisStorage, storageName } from '../../src/core/storage-url.ts';
+import { parseStorageUrl, type RedisStorage, storageName } from '../../../src/core/base/net/storage-url.ts';
 
 const test = suite('--storage');
 

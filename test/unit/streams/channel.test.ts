@@ -2,8 +2,8 @@
 import { strict as assert } from 'node:assert';
 import { filter, Subject } from 'rxjs';
 import { test } from 'uvu';
-import { Channel, consume, routeBy } from '../../src/streams/channel.ts';
-import { assemble } from '../../src/streams/stops.ts';
+import { Channel, consume, routeBy } from '../../../src/streams/channel.ts';
+import { assemble } from '../../../src/streams/stops.ts';
 
 interface Letter {
   readonly to: string;

@@ -1,15 +1,15 @@
 // The messages between brokers, as the inspector shows them.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { BrokerPool } from '../../src/actors/dashboard/broker-pool.ts';
-import { askAllProcesses } from '../../src/actors/dashboard/machines.ts';
-import { pairMessages } from '../../src/actors/inspector/pair-messages.ts';
-import type { RecordedMessage } from '../../src/actors/inspector/recording.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { isVote } from '../../src/streams/message-log.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { started } from '../support/scenes.ts';
+import type { BrokerPool } from '../../../src/actors/dashboard/brokers/broker-pool.ts';
+import { askAllProcesses } from '../../../src/actors/dashboard/machines.ts';
+import { pairMessages } from '../../../src/actors/base/inspector/pair-messages.ts';
+import type { RecordedMessage } from '../../../src/actors/base/inspector/recording.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { isVote } from '../../../src/streams/charts/message-log.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { started } from '../../support/scenes.ts';
 
 test('votes are always kept, other messages only while somebody watches, and lost ones have no arrival time', async () => {
   const cluster = await started(1);

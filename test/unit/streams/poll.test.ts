@@ -1,9 +1,9 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { poll, type Schedule } from '../../src/streams/poll.ts';
-import { sleep } from '../../src/streams/sleep.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { poll, type Schedule } from '../../../src/streams/time/poll.ts';
+import { sleep } from '../../../src/streams/time/sleep.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 /** Runs rounds of these lengths, stops during the last one, and returns when they began. */
 async function beginnings(schedule: Schedule<number>, lengths: readonly number[]): Promise<number[]> {

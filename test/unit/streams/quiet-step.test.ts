@@ -2,16 +2,16 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { type AnyMachineSnapshot, type AnyStateMachine, type EventObject, initialTransition, transition } from 'xstate';
-import { agentMachine } from '../../src/machines/agent.ts';
-import { hostSessionMachine } from '../../src/machines/host-session.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import type { RaftInput } from '../../src/machines/raft/context.ts';
-import { foundedBy } from '../../src/machines/raft/membership.ts';
-import { raftMachine } from '../../src/machines/raft/raft-machine.ts';
-import { raftDecisions } from '../../src/machines/raft/vocabulary.ts';
-import { createQuietStep, type Decisions } from '../../src/streams/quiet-step.ts';
-import { createRandom, type Random } from '../../src/streams/random.ts';
-import { createStepper } from '../../src/streams/stepper.ts';
+import { agentMachine } from '../../../src/machines/agent.ts';
+import { hostSessionMachine } from '../../../src/machines/host-session.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
+import type { RaftInput } from '../../../src/machines/raft/context.ts';
+import { foundedBy } from '../../../src/machines/raft/membership.ts';
+import { raftMachine } from '../../../src/machines/raft/raft-machine.ts';
+import { raftDecisions } from '../../../src/machines/raft/vocabulary.ts';
+import { createQuietStep, type Decisions } from '../../../src/streams/charts/quiet-step.ts';
+import { createRandom, type Random } from '../../../src/streams/random.ts';
+import { createStepper } from '../../../src/streams/charts/stepper.ts';
 
 const plain = (actions: readonly { readonly type: string; readonly params?: unknown }[]) =>
   actions.map(({ type, params }) => ({ type, params }));

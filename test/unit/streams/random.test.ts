@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createRandom } from '../../src/streams/random.ts';
+import { createRandom } from '../../../src/streams/random.ts';
 
 const PINNED = [1951423913, 2560351384, 1644053043, 3541558748, 988297860, 1802022320];
 

@@ -1,11 +1,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { setup } from 'xstate';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { statePaths } from '../../src/streams/transition.ts';
-import type { Inspection } from '../../src/streams/inspection.ts';
-import { runMachine } from '../../src/streams/run-machine.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { createInspector } from '../../../src/streams/charts/inspector.ts';
+import { statePaths } from '../../../src/streams/charts/transition.ts';
+import type { Inspection } from '../../../src/streams/charts/inspection.ts';
+import { runMachine } from '../../../src/streams/charts/run-machine.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 type Event = { at: number } & (
   | { type: 'start' }

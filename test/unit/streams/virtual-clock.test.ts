@@ -1,8 +1,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createClockView } from '../../src/streams/clock-view.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { createClockView } from '../../../src/streams/time/clock-view.ts';
+import { createRandom } from '../../../src/streams/random.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 test('deferred callbacks run at the same time, after everything due or deferred before', () => {
   const clock = createVirtualClock();

@@ -1,7 +1,7 @@
 import { getEventListeners } from 'node:events';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { whenAborted } from '../../src/streams/run-work.ts';
+import { whenAborted } from '../../../src/streams/run-work.ts';
 
 const test = suite('when aborted');
 

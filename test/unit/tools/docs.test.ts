@@ -5,12 +5,12 @@ import { strict as assert } from 'node:assert';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { test } from 'uvu';
-import { referencePages } from '../../scripts/reference/pages.ts';
-import { COMMAND_NAMES, loadDeclarations } from '../../src/cli/commands.ts';
-import { flagsOf } from '../../src/cli/common/flags.ts';
-import { COMMON_FLAGS, helpOf } from '../../src/cli/help.ts';
-import { COMMAND_GROUPS } from '../../src/cli/summaries.ts';
-import { mistakesInExamples } from '../support/doc-examples.ts';
+import { referencePages } from '../../../scripts/reference/pages.ts';
+import { COMMAND_NAMES, loadDeclarations } from '../../../src/cli/commands.ts';
+import { flagsOf } from '../../../src/cli/common/flags.ts';
+import { COMMON_FLAGS, helpOf } from '../../../src/cli/help.ts';
+import { COMMAND_GROUPS } from '../../../src/cli/summaries.ts';
+import { mistakesInExamples } from '../../support/doc-examples.ts';
 
 const FOLDERS = [
   'bench',

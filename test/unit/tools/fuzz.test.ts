@@ -2,8 +2,8 @@
 // A sample of what `npm run fuzz` does: every parser of network data and files accepts or refuses mutated inputs.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { inputOf, inputText, type Parser, problemWith } from '../fuzz/fuzz.ts';
-import { parsers } from '../fuzz/parsers.ts';
+import { inputOf, inputText, type Parser, problemWith } from '../../fuzz/fuzz.ts';
+import { parsers } from '../../fuzz/parsers.ts';
 
 const test = suite('fuzz');
 const INPUTS = 100;

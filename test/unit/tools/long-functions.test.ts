@@ -5,7 +5,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { tempDirectory } from '../support/temp.ts';
+import { tempDirectory } from '../../support/temp.ts';
 
 const functionOf = (name: string, lines: number) => `export function ${name}() {\n${'  f();\n'.repeat(lines - 2)}}\n`;
 

@@ -5,10 +5,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { findCharts, lineOf } from '../mutation/charts.ts';
-import { describe, type Mutant, mutantsOf } from '../mutation/mutants.ts';
-import { createTestFinder } from '../mutation/test-files.ts';
-import { tryMutants, type Verdict, type Watcher } from '../mutation/trial.ts';
+import { findCharts, lineOf } from '../../mutation/charts.ts';
+import { describe, type Mutant, mutantsOf } from '../../mutation/mutants.ts';
+import { createTestFinder } from '../../mutation/test-files.ts';
+import { tryMutants, type Verdict, type Watcher } from '../../mutation/trial.ts';
 
 const test = suite('mutation of charts');
 
@@ -18,7 +18,7 @@ test("the project's charts are found, each with its tests and the lines of its p
   for (const name of ['agent', 'broker', 'raft-machine', 'subscription']) assert.ok(names.includes(name), name);
   const testsOf = createTestFinder('.', () => 0);
   for (const found of charts) assert.ok(testsOf(found.file)[0]?.startsWith('test/unit/'), found.file);
-  assert.is(testsOf('src/machines/broker.ts')[0], 'test/unit/broker-chart.test.ts');
+  assert.is(testsOf('src/machines/broker.ts')[0], 'test/unit/broker/broker-chart.test.ts');
 
   const directory = mkdtempSync(join('dist', 'mutation-'));
   try {

@@ -1,11 +1,11 @@
 // How `vedette bench outages` reads the messages that it has recorded.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Case, Names } from '../../bench/outages/case.ts';
-import { HOSTS } from '../../bench/outages/cases/all.ts';
-import { judge } from '../../bench/outages/judge.ts';
-import { EVERYTHING, type Message, type SentAlert } from '../../bench/outages/messages.ts';
-import type { Trial } from '../../bench/outages/proof.ts';
+import type { Case, Names } from '../../../bench/outages/case.ts';
+import { HOSTS } from '../../../bench/outages/cases/all.ts';
+import { judge } from '../../../bench/outages/judge.ts';
+import { EVERYTHING, type Message, type SentAlert } from '../../../bench/outages/messages.ts';
+import type { Trial } from '../../../bench/outages/proof.ts';
 
 const test = suite('the judge of outages');
 const BEGAN_MS = 100_000;

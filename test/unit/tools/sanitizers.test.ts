@@ -4,7 +4,7 @@
 import { spawnSync } from 'node:child_process';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { packageRoot } from '../../src/actors/stores/package-root.ts';
+import { packageRoot } from '../../../src/actors/base/stores/package-root.ts';
 
 test('AddressSanitizer and UBSan find nothing in the C++ code', () => {
   const options = { cwd: packageRoot, encoding: 'utf8' } as const;

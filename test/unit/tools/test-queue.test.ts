@@ -2,7 +2,7 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { atMost, fillCores, type Fits, type Job, runQueue } from '../runner/queue.ts';
+import { atMost, fillCores, type Fits, type Job, runQueue } from '../../runner/queue.ts';
 
 const TWO_CORES = fillCores(2, 24);
 

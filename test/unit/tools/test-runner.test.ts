@@ -7,8 +7,8 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { readTimes } from '../runner/times.ts';
-import { until } from '../support/until.ts';
+import { readTimes } from '../../runner/times.ts';
+import { until } from '../../support/until.ts';
 
 const test = suite('test runner');
 

@@ -2,8 +2,8 @@
 import { join, relative } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { chooseTests } from '../../scripts/test-files.mjs';
-import { readTimes } from '../runner/times.ts';
+import { chooseTests } from '../../../scripts/test-files.mjs';
+import { readTimes } from '../../runner/times.ts';
 
 /** CONTRIBUTING.md says five seconds. Machines differ by a factor of two, and the few real cases of `npm test` take longer. */
 const PROCESSOR_SECONDS_MAX = 15;

@@ -5,7 +5,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { tempDirectory } from '../support/temp.ts';
+import { tempDirectory } from '../../support/temp.ts';
 
 const test = suite('walls');
 
@@ -29,18 +29,18 @@ const violations: [what: string, file: string, text: string, law: RegExp][] = [
   ['core imports a machine', 'src/core/c.ts', "import { m } from '../machines/m.ts';", /law 6/],
   ['a machine imports streams', 'src/machines/m.ts', "import { c } from '../streams/clock.ts';", /law 6/],
   ['an actor imports the command line', 'src/actors/agent/a.ts', "import { c } from '../../cli/main.ts';", /law 6/],
-  ['the pages import the program', 'web/src/p.ts', "import { c } from '../../src/core/ids.ts';", /law 6/],
-  ['the pages import other types', 'web/src/p.ts', "import type { C } from '../../src/core/ids.ts';", /law 6/],
+  ['the pages import the program', 'web/src/p.ts', "import { c } from '../../../src/core/base/ids.ts';", /law 6/],
+  ['the pages import other types', 'web/src/p.ts', "import type { C } from '../../../src/core/base/ids.ts';", /law 6/],
   [
     'the pages load the table',
     'web/src/p.ts',
-    "import { type Json } from '../../src/actors/api/table/json.ts';",
+    "import { type Json } from '../../../src/actors/base/api/table/json.ts';",
     /law 6/,
   ],
   ['a link forgets the base path', 'web/src/p.tsx', 'const a = <a href={hostPath(id)} />;', /base path/],
   ['a page reads the whole path', 'web/src/p.ts', 'const here = location.pathname;', /base path/],
   ['a page makes its own request', 'web/src/p.ts', "void fetch('/api/v1/hosts');", /base path/],
-  ['the pages import the client for Node.js', 'web/src/p.ts', "import { c } from '../../src/client/node.ts';", /law 6/],
+  ['the pages import the client for Node.js', 'web/src/p.ts', "import { c } from '../../../src/client/node.ts';", /law 6/],
   ['the client imports the server', 'src/client/c.ts', "import { r } from '../actors/api/route.ts';", /law 6/],
   ['the client needs Node.js', 'src/client/c.ts', "import { request } from 'node:http';", /law 6/],
   ['the pages load zod', 'web/src/p.ts', "import { z } from 'zod';", /law 6/],
@@ -61,7 +61,7 @@ const violations: [what: string, file: string, text: string, law: RegExp][] = [
   ['core reads the environment', 'src/core/c.ts', "const x = process.env['X'];", /law 1/],
   ['a machine writes', 'src/machines/m.ts', "console.log('x');", /law 1/],
   ['a machine waits', 'src/machines/m.ts', 'const x = async () => {};', /law 1/],
-  ['protobufjs in core', 'src/core/placement.ts', "import protobuf from 'protobufjs/minimal.js';", /law 1/],
+  ['protobufjs in core', 'src/core/data/cluster/placement.ts', "import protobuf from 'protobufjs/minimal.js';", /law 1/],
   [
     'generated messages past their door',
     'src/actors/agent/a.ts',
@@ -69,7 +69,7 @@ const violations: [what: string, file: string, text: string, law: RegExp][] = [
     /law 6/,
   ],
   ['the program imports the pages', 'src/cli/c.ts', "import { p } from '../../web/src/p.ts';", /law 6/],
-  ['the program imports tests', 'src/cli/c.ts', "import { p } from '../../test/support/until.ts';", /law 6/],
+  ['the program imports tests', 'src/cli/c.ts', "import { p } from '../../support/until.ts';", /law 6/],
   ['streams import an actor', 'src/streams/s.ts', "export * from '../actors/a.ts';", /law 6/],
   ['core imports late', 'src/core/c.ts', "const x = import('../machines/m.ts');", /law 6/],
   ['gRPC outside of transports', 'src/actors/agent/a.ts', "import { Client } from '@grpc/grpc-js';", /law 4/],
@@ -99,20 +99,20 @@ test('each violation is reported with its place and its rule', () => {
 });
 
 test('a file that the pages share imports only such files', () => {
-  const { said } = check({ 'src/core/checks/guess.ts': "import { limits } from '../limits.ts';" });
+  const { said } = check({ 'src/core/features/checks/guess.ts': "import { limits } from '../limits.ts';" });
   assert.match(said.join(), /guess.ts:1 .*shared-with-pages/);
 });
 
 test('adapters, comments, and dates from a given time are allowed', () => {
   const { status, said } = check({
-    'src/streams/real-clock.ts': 'setTimeout(() => {}, 1);',
+    'src/streams/time/real-clock.ts': 'setTimeout(() => {}, 1);',
     'src/actors/transports/x.ts': 'const now = Date.now();',
     'src/actors/agent/a.ts': '// setTimeout(is only a word) here\nconst when = new Date(5);',
     'src/machines/m.ts': "import { setup } from 'xstate';\nimport { a } from '../core/ids.ts';",
-    'web/src/q.ts': "import { nameFor } from '../../src/core/checks/guess.ts';",
-    'web/src/p.ts': "import type { Json } from '../../src/actors/api/table/json.ts';",
+    'web/src/q.ts': "import { nameFor } from '../../../src/core/features/checks/guess.ts';",
+    'web/src/p.ts': "import type { Json } from '../../../src/actors/base/api/table/json.ts';",
     'src/cli/c.ts': 'setInterval(() => {}, 1);',
-    'src/core/proto.ts': "export { vedette } from '../../gen/proto.js';",
+    'src/core/data/proto/proto.ts': "export { vedette } from '../../../gen/proto.js';",
     'src/core/c.ts': "const metric = 'system.process.count';",
     'src/actors/stores/redis.ts': "import Redis from 'ioredis';",
     'src/actors/shard/s.ts': "import { r } from '../raft/raft-group.ts';",

@@ -5,8 +5,8 @@ import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { chooseTests } from '../../scripts/test-files.mjs';
-import { packageRoot } from '../../src/actors/stores/package-root.ts';
+import { chooseTests } from '../../../scripts/test-files.mjs';
+import { packageRoot } from '../../../src/actors/base/stores/package-root.ts';
 
 const root = fileURLToPath(packageRoot);
 const read = (path: string) => readFileSync(join(root, path), 'utf8').replace(/^ *#.*$/gm, '');

@@ -6,8 +6,8 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { credentials } from '@grpc/grpc-js';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { BufferedChannel } from '../../src/actors/transports/grpc/buffered-channel.ts';
-import { limits } from '../../src/core/limits.ts';
+import { BufferedChannel } from '../../../src/actors/transports/grpc/buffered-channel.ts';
+import { limits } from '../../../src/core/base/limits.ts';
 
 const WINDOW = Buffer.alloc(limits.transport.windowBytes);
 

@@ -3,9 +3,9 @@ import { EventEmitter } from 'node:events';
 import type { Server } from 'node:net';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { spaceHandshakes } from '../../src/actors/transports/grpc/handshake-line.ts';
-import { limits } from '../../src/core/limits.ts';
-import { until } from '../support/until.ts';
+import { spaceHandshakes } from '../../../src/actors/transports/grpc/handshake-line.ts';
+import { limits } from '../../../src/core/base/limits.ts';
+import { until } from '../../support/until.ts';
 
 const { handshakeBurst, handshakesWaitingMax } = limits.pacing;
 

@@ -1,13 +1,13 @@
 // Frames and headers of HTTP/3, with the examples of the RFCs.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { VedetteError } from '../../src/core/errors.ts';
-import { encodeFrame, type Frame, FrameReader } from '../../src/core/http3/frames.ts';
-import { decodeHuffman } from '../../src/core/http3/huffman.ts';
-import { decodeHeaders, encodeHeaders } from '../../src/core/http3/qpack.ts';
-import { readVarint, varint } from '../../src/core/http3/varint.ts';
-import { createMessageReader, writeMessage } from '../../web/src/stream/message-frames.ts';
-import { fc } from '../support/fast-check.ts';
+import { VedetteError } from '../../../src/core/base/errors.ts';
+import { encodeFrame, type Frame, FrameReader } from '../../../src/core/base/net/http3/frames.ts';
+import { decodeHuffman } from '../../../src/core/base/net/http3/huffman.ts';
+import { decodeHeaders, encodeHeaders } from '../../../src/core/base/net/http3/qpack.ts';
+import { readVarint, varint } from '../../../src/core/base/net/http3/varint.ts';
+import { createMessageReader, writeMessage } from '../../../web/src/stream/message-frames.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const hex = (text: string) => Buffer.from(text.replaceAll(' ', ''), 'hex');
 

@@ -2,8 +2,8 @@ import { existsSync, mkdirSync, readFileSync, rmdirSync, statSync } from 'node:f
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { openLogFile } from '../../src/actors/transports/log-file.ts';
-import { tempDirectory } from '../support/temp.ts';
+import { openLogFile } from '../../../src/actors/transports/host/log-file.ts';
+import { tempDirectory } from '../../support/temp.ts';
 
 const test = suite('log file');
 const bytes = (text: string) => new TextEncoder().encode(text);

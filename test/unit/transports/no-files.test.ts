@@ -4,14 +4,14 @@ import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { tempDirectory } from '../support/temp.ts';
+import { tempDirectory } from '../../support/temp.ts';
 
-const urlOf = (path: string) => new URL(`../../src/actors/${path}`, import.meta.url).href;
+const urlOf = (path: string) => new URL(`../../../src/actors/${path}`, import.meta.url).href;
 
 const PROGRAM = `
 import { closeSync, openSync } from 'node:fs';
-import { createShellReads } from '${urlOf('stores/isolated-reads.ts')}';
-import { createJournalctl, createJournalFollower } from '${urlOf('transports/journalctl.ts')}';
+import { createShellReads } from '${urlOf('base/stores/disk/isolated-reads.ts')}';
+import { createJournalctl, createJournalFollower } from '${urlOf('transports/host/journalctl.ts')}';
 const { signal } = new AbortController();
 const follow = createJournalFollower();
 const reads = createShellReads();

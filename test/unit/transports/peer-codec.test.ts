@@ -2,14 +2,14 @@
 import type { Arbitrary } from 'fast-check';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { decodePeerMessage, encodePeerMessage } from '../../src/actors/transports/grpc/peer-codec.ts';
-import { encodePeerFrame } from '../../src/actors/transports/grpc/raft-frame-encoder.ts';
-import type { BrokerId, ClusterId, HostId } from '../../src/core/ids.ts';
-import { notDone } from '../../src/core/outcome.ts';
-import { vedette } from '../../src/core/proto.ts';
-import type { RaftMessage } from '../../src/machines/raft/messages.ts';
-import type { CarriedEntry, PeerMessage, RequestMessage, RpcMessage } from '../../src/streams/envelope.ts';
-import { fc } from '../support/fast-check.ts';
+import { decodePeerMessage, encodePeerMessage } from '../../../src/actors/transports/grpc/peer-codec.ts';
+import { encodePeerFrame } from '../../../src/actors/transports/grpc/raft-frame-encoder.ts';
+import type { BrokerId, ClusterId, HostId } from '../../../src/core/base/ids.ts';
+import { notDone } from '../../../src/core/data/cluster/outcome.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import type { RaftMessage } from '../../../src/machines/raft/messages.ts';
+import type { CarriedEntry, PeerMessage, RequestMessage, RpcMessage } from '../../../src/streams/envelope.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const test = suite('peer codec');
 const FROM = 'broker-1' as BrokerId;

@@ -4,15 +4,15 @@ import { text } from 'node:stream/consumers';
 import { NEVER } from 'rxjs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { mintToken } from '../../src/actors/access/tokens.ts';
-import type { SignOnClient } from '../../src/actors/sign-on/sign-on-client.ts';
-import { createGate } from '../../src/actors/transports/access.ts';
-import { startHttpServer } from '../../src/actors/transports/http-server.ts';
-import { createProxyGate, type LoginProxy, parseNetworks } from '../../src/actors/transports/sign-on/proxy-gate.ts';
-import { loginProxyOf } from '../../src/cli/access/login-proxy.ts';
-import type { Values } from '../../src/cli/common/flags.ts';
-import { rolesIn } from '../../src/core/sign-on/roles.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { mintToken } from '../../../src/actors/cluster/access/tokens.ts';
+import type { SignOnClient } from '../../../src/actors/dashboard/sign-on/sign-on-client.ts';
+import { createGate } from '../../../src/actors/transports/access.ts';
+import { startHttpServer } from '../../../src/actors/transports/http/http-server.ts';
+import { createProxyGate, type LoginProxy, parseNetworks } from '../../../src/actors/transports/sign-on/proxy-gate.ts';
+import { loginProxyOf } from '../../../src/cli/manage/access/login-proxy.ts';
+import type { Values } from '../../../src/cli/common/flags.ts';
+import { rolesIn } from '../../../src/core/features/sign-on/roles.ts';
+import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 
 function tokenOf(role: 'viewer' | 'admin') {
   return { id: role, role, name: '', hosts: [], createdMs: 0, ...mintToken(role, () => 's'.repeat(20)) };

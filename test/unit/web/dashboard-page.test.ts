@@ -1,19 +1,19 @@
 // The layout of dashboards, the options of their variables, and the changes of Edit.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Panel, Variable } from '../../src/core/dashboards/model.ts';
-import { listText, questionOf, readList } from '../../src/core/dashboards/variable-syntax.ts';
-import { ALL, chosenOf } from '../../src/core/dashboards/variables.ts';
-import { fillPanel, withKind, withQueries } from '../../web/src/pages/dashboards/fill-panel.ts';
-import { added, closeGaps, moved, placeOfCopy, replaced, sectionsOf } from '../../web/src/pages/dashboards/layout.ts';
+import type { Panel, Variable } from '../../../src/core/features/saved-dashboards/model.ts';
+import { listText, questionOf, readList } from '../../../src/core/features/saved-dashboards/variable-syntax.ts';
+import { ALL, chosenOf } from '../../../src/core/features/saved-dashboards/variables.ts';
+import { fillPanel, withKind, withQueries } from '../../../web/src/pages/dashboards/fill-panel.ts';
+import { added, closeGaps, moved, placeOfCopy, replaced, sectionsOf } from '../../../web/src/pages/dashboards/layout.ts';
 import {
   existing,
   inOrderOfUse,
   optionsOf,
   seriesText,
   valuesOf,
-} from '../../web/src/pages/dashboards/variable-options.ts';
-import { fc } from '../support/fast-check.ts';
+} from '../../../web/src/pages/dashboards/variable-options.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const test = suite('dashboard page');
 

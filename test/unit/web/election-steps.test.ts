@@ -1,7 +1,7 @@
 // How the map and the lab tell of an election.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type Act, type Change, eventsOf, type Member, narrate, silencesOf } from '../../web/src/break-it/story.ts';
+import { type Act, type Change, eventsOf, type Member, narrate, silencesOf } from '../../../web/src/break-it/story.ts';
 
 const test = suite('election steps');
 

@@ -1,14 +1,14 @@
 // The logic of Explore and its panels: names in PromQL, the builder, units, errors, and CSV.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { parseRule } from '../../src/core/alerts/rule.ts';
-import { ruleQuery } from '../../src/core/alerts/rule-query.ts';
-import { fillMacros } from '../../src/core/dashboards/variables.ts';
-import { hostMetrics } from '../../src/core/host-metrics.ts';
-import * as brokers from '../../src/core/prometheus/names.ts';
-import { UNSUPPORTED_FUNCTIONS } from '../../src/core/promql/functions.ts';
-import { parsePromql } from '../../src/core/promql/parse.ts';
-import { nextTop } from '../../web/src/charts/value-scale.ts';
+import { parseRule } from '../../../src/core/alerts/rules/rule.ts';
+import { ruleQuery } from '../../../src/core/alerts/rules/rule-query.ts';
+import { fillMacros } from '../../../src/core/features/saved-dashboards/variables.ts';
+import { hostMetrics } from '../../../src/core/data/model/host-metrics.ts';
+import * as brokers from '../../../src/core/data/prometheus/names.ts';
+import { UNSUPPORTED_FUNCTIONS } from '../../../src/core/data/promql/functions.ts';
+import { parsePromql } from '../../../src/core/data/promql/parse.ts';
+import { nextTop } from '../../../web/src/charts/value-scale.ts';
 import {
   AGGREGATIONS,
   choiceOf,
@@ -16,16 +16,16 @@ import {
   FUNCTIONS,
   NO_CHOICE,
   queryOf,
-} from '../../web/src/pages/explore/choice.ts';
-import { csvOf } from '../../web/src/pages/explore/csv.ts';
-import { asWrittenError, placeOf, UNSUPPORTED } from '../../web/src/pages/explore/problems.ts';
-import { fillHosts, withHostsVariable } from '../../web/src/panels/hosts-variable.ts';
-import { promqlName } from '../../web/src/panels/promql-names.ts';
-import { hostsOf, readQuery } from '../../web/src/panels/read-query.ts';
-import type { Labels, Result } from '../../web/src/panels/results.ts';
-import { scaleOf } from '../../web/src/panels/units.ts';
-import { hostValuesQuery, like, oneOf } from '../../web/src/panels/write-query.ts';
-import { fixMacros } from '../../web/src/parts/rule-macros.ts';
+} from '../../../web/src/pages/explore/choice.ts';
+import { csvOf } from '../../../web/src/pages/explore/csv.ts';
+import { asWrittenError, placeOf, UNSUPPORTED } from '../../../web/src/pages/explore/problems.ts';
+import { fillHosts, withHostsVariable } from '../../../web/src/panels/hosts-variable.ts';
+import { promqlName } from '../../../web/src/panels/promql-names.ts';
+import { hostsOf, readQuery } from '../../../web/src/panels/read-query.ts';
+import type { Labels, Result } from '../../../web/src/panels/results.ts';
+import { scaleOf } from '../../../web/src/panels/units.ts';
+import { hostValuesQuery, like, oneOf } from '../../../web/src/panels/write-query.ts';
+import { fixMacros } from '../../../web/src/parts/rule-macros.ts';
 
 const test = suite('explore');
 const sent = (promql: string) => fillMacros(fillHosts(promql, 'web-1|web-2'), { stepSeconds: 2, rangeSeconds: 900 });

@@ -1,16 +1,16 @@
 // A panel of Grafana that counts as drawn asks what Grafana asks. What cannot be the same gets a note.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { checkDashboard } from '../../src/core/dashboards/dashboard.ts';
-import { translateDashboard } from '../../src/core/dashboards/grafana/translate.ts';
-import { chosenOf } from '../../src/core/dashboards/variables.ts';
-import { finish } from '../../src/core/work.ts';
-import { fillPanel } from '../../web/src/pages/dashboards/fill-panel.ts';
-import { optionsOf } from '../../web/src/pages/dashboards/variable-options.ts';
-import { framesOf } from '../../web/src/panels/frames.ts';
-import type { Result } from '../../web/src/panels/results.ts';
-import { seriesOf } from '../../web/src/panels/series.ts';
-import { gridFor, ownGrid, withMacros } from '../../web/src/panels/steps.ts';
+import { checkDashboard } from '../../../src/core/features/saved-dashboards/dashboard.ts';
+import { translateDashboard } from '../../../src/core/features/saved-dashboards/grafana/translate.ts';
+import { chosenOf } from '../../../src/core/features/saved-dashboards/variables.ts';
+import { finish } from '../../../src/core/base/work.ts';
+import { fillPanel } from '../../../web/src/pages/dashboards/fill-panel.ts';
+import { optionsOf } from '../../../web/src/pages/dashboards/variable-options.ts';
+import { framesOf } from '../../../web/src/panels/frames.ts';
+import type { Result } from '../../../web/src/panels/results.ts';
+import { seriesOf } from '../../../web/src/panels/series.ts';
+import { gridFor, ownGrid, withMacros } from '../../../web/src/panels/steps.ts';
 
 process.env['TZ'] = 'Europe/Berlin';
 const END = Date.parse('2026-07-15T10:17:03Z') / 1000;

@@ -1,14 +1,14 @@
 // Panels of Grafana that reshape their data, from their JSON to the tables and figures that a page draws.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { translateDashboard } from '../../src/core/dashboards/grafana/translate.ts';
-import { parsePanel } from '../../src/core/dashboards/parse.ts';
-import { finish } from '../../src/core/work.ts';
-import { figuresOf, gaugeOf } from '../../web/src/panels/figures.ts';
-import { framesOf } from '../../web/src/panels/frames.ts';
-import { fieldsOf } from '../../web/src/panels/look.ts';
-import type { Result, ResultSeries } from '../../web/src/panels/results.ts';
-import { transform } from '../../web/src/panels/transform.ts';
+import { translateDashboard } from '../../../src/core/features/saved-dashboards/grafana/translate.ts';
+import { parsePanel } from '../../../src/core/features/saved-dashboards/parse.ts';
+import { finish } from '../../../src/core/base/work.ts';
+import { figuresOf, gaugeOf } from '../../../web/src/panels/figures.ts';
+import { framesOf } from '../../../web/src/panels/frames.ts';
+import { fieldsOf } from '../../../web/src/panels/look.ts';
+import type { Result, ResultSeries } from '../../../web/src/panels/results.ts';
+import { transform } from '../../../web/src/panels/transform.ts';
 
 const sample = (labels: Record<string, string>, ...values: number[]): ResultSeries => ({
   labels,

@@ -1,10 +1,10 @@
 // What the brokers make of a query after a page has filled in `$hosts`.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { compileMatchers } from '../../src/core/promql/matchers.ts';
-import { parsePromql } from '../../src/core/promql/parse.ts';
-import { finish } from '../../src/core/work.ts';
-import { fillHosts, globsPattern, namesPattern, withHostsVariable } from '../../web/src/panels/hosts-variable.ts';
+import { compileMatchers } from '../../../src/core/data/promql/matchers.ts';
+import { parsePromql } from '../../../src/core/data/promql/parse.ts';
+import { finish } from '../../../src/core/base/work.ts';
+import { fillHosts, globsPattern, namesPattern, withHostsVariable } from '../../../web/src/panels/hosts-variable.ts';
 
 const test = suite('the variable $hosts');
 

@@ -1,12 +1,12 @@
 // The tracks that the inspector draws of processes that stop answering.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Json } from '../../src/actors/api/table/json.ts';
-import type { Past } from '../../src/core/machine-past.ts';
-import { KEPT_MS, takeAnswers, trackOf } from '../../web/src/pages/inspector/live-tracks.ts';
-import { victoriesIn } from '../../web/src/pages/inspector/replaced.ts';
-import type { Fault } from '../../web/src/pages/inspector/source.ts';
-import { momentsOf } from '../../web/src/pages/inspector/steps.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import type { Past } from '../../../src/core/data/cluster/machine-past.ts';
+import { KEPT_MS, takeAnswers, trackOf } from '../../../web/src/pages/inspector/live-tracks.ts';
+import { victoriesIn } from '../../../web/src/pages/inspector/replaced.ts';
+import type { Fault } from '../../../web/src/pages/inspector/source.ts';
+import { momentsOf } from '../../../web/src/pages/inspector/steps.ts';
 
 const id = 'b1/raft/control';
 const leader = { id, kind: 'raft', machine: 'raft', state: 'leader.serving', since: 1 };

@@ -3,8 +3,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { fileOf, htmlOf, sectionsOf } from '../../web/src/pages/manual/render.ts';
-import { createSearch, wordsOf } from '../../web/src/pages/manual/search.ts';
+import { fileOf, htmlOf, sectionsOf } from '../../../web/src/pages/manual/render.ts';
+import { createSearch, wordsOf } from '../../../web/src/pages/manual/search.ts';
 
 const filesIn = (folder: string, name: RegExp) =>
   readdirSync(folder, { recursive: true, encoding: 'utf8' })

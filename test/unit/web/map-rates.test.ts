@@ -1,7 +1,7 @@
 // The flows on the map.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { rateOf, total } from '../../web/src/pages/map/rates.ts';
+import { rateOf, total } from '../../../web/src/pages/map/rates.ts';
 
 const eachSecond = (...values: (number | undefined)[]) => rateOf(values.map((value, at) => [1000 * at, value]));
 

@@ -1,14 +1,14 @@
 // What the first page and the page "Upkeep" conclude from the answers of the brokers.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { withUnwatched } from '../../src/actors/agent/containers/unwatched-services.ts';
-import type { Json } from '../../src/actors/api/table/json.ts';
-import { checkCoverage } from '../../src/cli/doctor/check-services.ts';
-import { coverageText } from '../../src/cli/services/coverage-text.ts';
-import { coverageOf, type Dismissal } from '../../src/core/services/coverage.ts';
-import { ownLabels } from '../../web/src/pages/alerts/own-labels.ts';
-import { type Facts, problemsOf, verdictOf } from '../../web/src/pages/overview/verdict.ts';
-import { kindsOfChecks, kindsOfHosts } from '../../web/src/pages/overview/watched.ts';
+import { withUnwatched } from '../../../src/actors/agent/watch/containers/unwatched-services.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import { checkCoverage } from '../../../src/cli/doctor/check-services.ts';
+import { coverageText } from '../../../src/cli/manage/services/coverage-text.ts';
+import { coverageOf, type Dismissal } from '../../../src/core/host/services/coverage.ts';
+import { ownLabels } from '../../../web/src/pages/alerts/own-labels.ts';
+import { type Facts, problemsOf, verdictOf } from '../../../web/src/pages/overview/verdict.ts';
+import { kindsOfChecks, kindsOfHosts } from '../../../web/src/pages/overview/watched.ts';
 import {
   agentFindings,
   backupFindings,
@@ -18,7 +18,7 @@ import {
   lossFindings,
   type Finding,
   versionFindings,
-} from '../../web/src/pages/upkeep/findings.ts';
+} from '../../../web/src/pages/upkeep/findings.ts';
 
 const test = suite('overview');
 const NOW = Date.UTC(2027, 0, 4);

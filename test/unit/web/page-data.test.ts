@@ -1,23 +1,23 @@
 // How the pages store rows and prepare them for display: rates, gaps, time labels, searching and sorting.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { day } from '../../web/src/parts/format.ts';
-import { buckets } from '../../web/src/store/buckets.ts';
-import { timeMarks } from '../../web/src/charts/time-axis.ts';
-import { onSteps } from '../../web/src/store/steps.ts';
-import { searchHosts } from '../../web/src/store/host-search.ts';
-import { sortHosts } from '../../web/src/pages/hosts/choose-hosts.ts';
-import { leaderless } from '../../web/src/parts/elections.ts';
-import { figuresOf, sortValue } from '../../web/src/pages/hosts/figures.ts';
-import { nextPlaces } from '../../web/src/pages/top/places.ts';
-import { createLoader } from '../../web/src/parts/loader.ts';
-import { ruleName } from '../../web/src/parts/rule-name.ts';
-import type { Host } from '../../web/src/store/host.ts';
-import { breakAtGaps, gapsIn } from '../../web/src/store/gaps.ts';
-import { createHostRows } from '../../web/src/store/host-rows.ts';
-import { gauge, rate, sum, withinSteps, withValues } from '../../web/src/store/points.ts';
-import { createRepeats } from '../../src/client/repeats.ts';
-import type { Rows } from '../../web/src/stream/rows.ts';
+import { day } from '../../../web/src/parts/format.ts';
+import { buckets } from '../../../web/src/store/buckets.ts';
+import { timeMarks } from '../../../web/src/charts/time-axis.ts';
+import { onSteps } from '../../../web/src/store/steps.ts';
+import { searchHosts } from '../../../web/src/store/host-search.ts';
+import { sortHosts } from '../../../web/src/pages/hosts/choose-hosts.ts';
+import { leaderless } from '../../../web/src/parts/elections.ts';
+import { figuresOf, sortValue } from '../../../web/src/pages/hosts/figures.ts';
+import { nextPlaces } from '../../../web/src/pages/top/places.ts';
+import { createLoader } from '../../../web/src/parts/loader.ts';
+import { ruleName } from '../../../web/src/parts/rule-name.ts';
+import type { Host } from '../../../web/src/store/host.ts';
+import { breakAtGaps, gapsIn } from '../../../web/src/store/gaps.ts';
+import { createHostRows } from '../../../web/src/store/host-rows.ts';
+import { gauge, rate, sum, withinSteps, withValues } from '../../../web/src/store/points.ts';
+import { createRepeats } from '../../../src/client/repeats.ts';
+import type { Rows } from '../../../web/src/stream/rows.ts';
 
 const test = suite('page data');
 

@@ -1,16 +1,16 @@
 // Panels with a time axis: their own ranges, bands of states, and the figures in legends.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { parsePanel } from '../../src/core/dashboards/parse.ts';
-import { keyOf } from '../../web/src/charts/bands.ts';
-import type { Range, TimeView } from '../../web/src/charts/time-view.ts';
-import { framesOf } from '../../web/src/panels/frames.ts';
-import { legendFigures } from '../../web/src/panels/legend-figures.ts';
-import { ownRange, ownView, rangeProblems, rangeText } from '../../web/src/panels/own-range.ts';
-import type { PanelSettings } from '../../web/src/panels/panel-spec.ts';
-import type { Result } from '../../web/src/panels/results.ts';
-import { seriesOf } from '../../web/src/panels/series.ts';
-import { bandsOf } from '../../web/src/panels/states.ts';
+import { parsePanel } from '../../../src/core/features/saved-dashboards/parse.ts';
+import { keyOf } from '../../../web/src/charts/bands.ts';
+import type { Range, TimeView } from '../../../web/src/charts/time-view.ts';
+import { framesOf } from '../../../web/src/panels/frames.ts';
+import { legendFigures } from '../../../web/src/panels/legend-figures.ts';
+import { ownRange, ownView, rangeProblems, rangeText } from '../../../web/src/panels/own-range.ts';
+import type { PanelSettings } from '../../../web/src/panels/panel-spec.ts';
+import type { Result } from '../../../web/src/panels/results.ts';
+import { seriesOf } from '../../../web/src/panels/series.ts';
+import { bandsOf } from '../../../web/src/panels/states.ts';
 
 process.env['TZ'] = 'Europe/Berlin';
 const at = (time: string): number => new Date(`2026-${time}`).getTime() / 1000;

@@ -1,24 +1,24 @@
 // The figures, names and units of panels, from the results of their queries.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Transformation } from '../../src/core/dashboards/model.ts';
-import { isKnownUnit, REDUCERS, unitFromGrafana } from '../../src/core/dashboards/units.ts';
-import { fittedAxes, type Line, placeLines } from '../../web/src/charts/drawn-lines.ts';
-import { type Fit, fitAxis } from '../../web/src/charts/fit-axis.ts';
-import { figuresOf, gaugeOf } from '../../web/src/panels/figures.ts';
-import { type Frame, framesOf } from '../../web/src/panels/frames.ts';
-import { heatRows } from '../../web/src/panels/heat-rows.ts';
-import { toneOf } from '../../web/src/panels/look.ts';
-import { htmlOf } from '../../web/src/panels/markdown.ts';
-import { notesOf } from '../../web/src/panels/notes.ts';
-import type { PanelQuery, PanelSettings } from '../../web/src/panels/panel-spec.ts';
-import { reduce } from '../../web/src/panels/reduce.ts';
-import type { Labels, Result } from '../../web/src/panels/results.ts';
-import { seriesOf } from '../../web/src/panels/series.ts';
-import { gridFor, titleWithMacros, withMacros } from '../../web/src/panels/steps.ts';
-import { transform } from '../../web/src/panels/transform.ts';
-import { scaleOf, unitOfResult } from '../../web/src/panels/units.ts';
-import { fc } from '../support/fast-check.ts';
+import type { Transformation } from '../../../src/core/features/saved-dashboards/model.ts';
+import { isKnownUnit, REDUCERS, unitFromGrafana } from '../../../src/core/features/saved-dashboards/units.ts';
+import { fittedAxes, type Line, placeLines } from '../../../web/src/charts/drawn-lines.ts';
+import { type Fit, fitAxis } from '../../../web/src/charts/fit-axis.ts';
+import { figuresOf, gaugeOf } from '../../../web/src/panels/figures.ts';
+import { type Frame, framesOf } from '../../../web/src/panels/frames.ts';
+import { heatRows } from '../../../web/src/panels/heat-rows.ts';
+import { toneOf } from '../../../web/src/panels/look.ts';
+import { htmlOf } from '../../../web/src/panels/markdown.ts';
+import { notesOf } from '../../../web/src/panels/notes.ts';
+import type { PanelQuery, PanelSettings } from '../../../web/src/panels/panel-spec.ts';
+import { reduce } from '../../../web/src/panels/reduce.ts';
+import type { Labels, Result } from '../../../web/src/panels/results.ts';
+import { seriesOf } from '../../../web/src/panels/series.ts';
+import { gridFor, titleWithMacros, withMacros } from '../../../web/src/panels/steps.ts';
+import { transform } from '../../../web/src/panels/transform.ts';
+import { scaleOf, unitOfResult } from '../../../web/src/panels/units.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const test = suite('panels');
 

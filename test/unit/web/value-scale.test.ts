@@ -9,7 +9,7 @@ import {
   numberScale,
   shareScale,
   type ValueScale,
-} from '../../web/src/charts/value-scale.ts';
+} from '../../../web/src/charts/value-scale.ts';
 
 const test = suite('value scale');
 

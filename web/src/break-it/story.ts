@@ -1,5 +1,5 @@
 // Describes what happens to the control group, in the lab and on the map: a list of events, and a sentence about the present.
-import type { Past } from '../../../src/core/machine-past.ts';
+import type { Past } from '../../../src/core/data/cluster/machine-past.ts';
 import { isElection, isLeading, type Transition } from '../parts/elections.ts';
 import { shortDuration } from '../parts/format.ts';
 

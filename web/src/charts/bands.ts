@@ -1,5 +1,5 @@
 // The states of series over time, as state-bands.tsx draws them.
-import { cached } from '../../../src/core/cached.ts';
+import { cached } from '../../../src/core/base/cached.ts';
 import type { Tone } from '../panels/look.ts';
 
 export interface State {

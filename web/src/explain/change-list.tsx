@@ -1,7 +1,7 @@
 // The series that changed, in order, each with a small chart and its means before and during the range.
 import { For, Show } from 'solid-js';
-import { serviceTitle } from '../../../src/core/explain/service-titles.ts';
-import { beforeAndDuring, scoreText } from '../../../src/core/explain/shown-values.ts';
+import { serviceTitle } from '../../../src/core/features/explain/service-titles.ts';
+import { beforeAndDuring, scoreText } from '../../../src/core/features/explain/shown-values.ts';
 import { hostPath, link } from '../frame/address.ts';
 import type { Json } from '../parts/api.ts';
 import { hostName } from '../store/host.ts';

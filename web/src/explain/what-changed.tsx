@@ -1,7 +1,7 @@
 // The buttons "What changed?", with its answer, and "Logs", for any page with a `TimeView`. They appear when the charts are held or zoomed,
 // at the lower edge of the window, in reach from every chart. The address has the range (time-view.ts), and `explain=1` while it is open.
 import { createEffect, createMemo, createResource, createSignal, For, Show } from 'solid-js';
-import { logSearch } from '../../../src/core/limits/log-search.ts';
+import { logSearch } from '../../../src/core/base/limits/log-search.ts';
 import type { TimeView } from '../charts/time-view.ts';
 import { go, query, setQuery } from '../frame/address.ts';
 import { type Json, messageOf, request } from '../parts/api.ts';

@@ -1,6 +1,6 @@
 // Lets the user choose a host, and draws the way of its next batch as a sequence diagram.
 import { createMemo, createSignal, For, Index, onCleanup, Show } from 'solid-js';
-import { FOLLOW_MARK } from '../../../src/core/follow-mark.ts';
+import { FOLLOW_MARK } from '../../../src/core/data/cluster/follow-mark.ts';
 import { client, messageOf, request } from '../parts/api.ts';
 import { timeOfDay } from '../parts/format.ts';
 import { Problem } from '../parts/problem.tsx';

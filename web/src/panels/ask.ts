@@ -1,5 +1,5 @@
 // Sends the queries of a panel to the brokers.
-import { NOT_REPORTED } from '../../../src/core/promql/warnings.ts';
+import { NOT_REPORTED } from '../../../src/core/data/promql/warnings.ts';
 import { ApiError, isTransient, type Json, messageOf, request } from '../parts/api.ts';
 import { unitOfMetric } from './metadata.ts';
 import type { PanelQuery } from './panel-spec.ts';

@@ -1,7 +1,7 @@
 // Turns results into tables, which transformations change and panels draw. A series is a table of times and values. The names of tables and
 // columns are those of Grafana, because the overrides and transformations of its dashboards refer to them.
-import { cached } from '../../../src/core/cached.ts';
-import type { Look } from '../../../src/core/dashboards/model.ts';
+import { cached } from '../../../src/core/base/cached.ts';
+import type { Look } from '../../../src/core/features/saved-dashboards/model.ts';
 import { inOrder } from '../parts/format.ts';
 import { asWritten } from './panel-spec.ts';
 import {

@@ -1,5 +1,5 @@
 // The rows of a heat map, lowest first: the buckets of a histogram, single series, or ranges in which the values of all series are counted.
-import { cached } from '../../../src/core/cached.ts';
+import { cached } from '../../../src/core/base/cached.ts';
 import { fitAxis } from '../charts/fit-axis.ts';
 import type { ValueScale } from '../charts/value-scale.ts';
 import { type Points, sum } from '../store/points.ts';

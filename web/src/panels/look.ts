@@ -1,8 +1,8 @@
 // How the values of a column are shown: the settings of its panel and of the overrides that choose it.
 import { createSignal } from 'solid-js';
-import { cached } from '../../../src/core/cached.ts';
-import type { Look, Mapping, Override } from '../../../src/core/dashboards/model.ts';
-import { compilePattern, type Pattern, patternsIn } from '../../../src/core/dashboards/patterns.ts';
+import { cached } from '../../../src/core/base/cached.ts';
+import type { Look, Mapping, Override } from '../../../src/core/features/saved-dashboards/model.ts';
+import { compilePattern, type Pattern, patternsIn } from '../../../src/core/features/saved-dashboards/patterns.ts';
 import type { ValueScale } from '../charts/value-scale.ts';
 import { dayAndSecond } from '../parts/format.ts';
 import type { Cell, Column, Frame } from './frames.ts';

@@ -1,5 +1,5 @@
 // Everything that makes the picture of a panel less than the whole truth.
-import { isOverTime } from '../../../src/core/dashboards/model.ts';
+import { isOverTime } from '../../../src/core/features/saved-dashboards/model.ts';
 import { count } from '../parts/format.ts';
 import { asWritten, type PanelSettings } from './panel-spec.ts';
 import { numberOf, type Result } from './results.ts';

@@ -1,7 +1,7 @@
 // One card of a panel. Its results become tables (frames.ts), these are transformed, and the kind of the panel draws them.
 import { createMemo, Index, type JSX, Match, Show, Switch } from 'solid-js';
 import { Dynamic } from 'solid-js/web';
-import { isOverTime } from '../../../src/core/dashboards/model.ts';
+import { isOverTime } from '../../../src/core/features/saved-dashboards/model.ts';
 import type { AlertMark } from '../charts/line-marks.ts';
 import { StateBands } from '../charts/state-bands.tsx';
 import type { TimeView } from '../charts/time-view.ts';

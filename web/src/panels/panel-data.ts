@@ -1,6 +1,6 @@
 // Keeps the answer of a panel up to date: with its queries, with the range, and with the time while the range is live.
 import { type Accessor, createEffect, createMemo, createSignal, onCleanup, untrack } from 'solid-js';
-import { isOverTime, queryIdAt } from '../../../src/core/dashboards/model.ts';
+import { isOverTime, queryIdAt } from '../../../src/core/features/saved-dashboards/model.ts';
 import type { TimeView } from '../charts/time-view.ts';
 import { client } from '../parts/api.ts';
 import { type Answer, askAgainIfEmpty, askAll, askLive } from './ask.ts';

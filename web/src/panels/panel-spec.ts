@@ -1,7 +1,7 @@
 // What a panel shows, and the address at which Explore shows the same:
 //
 //   /explore?q=…&name=…&q2=…&name2=…&as=table&unit=By&window=900
-import type { Panel, Query } from '../../../src/core/dashboards/model.ts';
+import type { Panel, Query } from '../../../src/core/features/saved-dashboards/model.ts';
 import { USUAL_WINDOW, WINDOWS } from '../charts/windows.ts';
 
 export interface PanelQuery extends Omit<Query, 'name'> {

@@ -1,7 +1,7 @@
 // The names of metrics and labels in PromQL.
-import { promqlName as nameOf, UNITS, words } from '../../../src/core/prometheus/names.ts';
+import { promqlName as nameOf, UNITS, words } from '../../../src/core/data/prometheus/names.ts';
 
-export { promqlLabel } from '../../../src/core/prometheus/names.ts';
+export { promqlLabel } from '../../../src/core/data/prometheus/names.ts';
 
 export interface Measure {
   readonly unit: string;

@@ -1,5 +1,5 @@
 // Turns the cells of a column into one. As in Grafana, only `first` and `last` see empty cells, and only they and the counts see NaN.
-import type { Reducer } from '../../../src/core/dashboards/units.ts';
+import type { Reducer } from '../../../src/core/features/saved-dashboards/units.ts';
 import type { Cell } from './frames.ts';
 
 const isGiven = (cell: Cell): boolean => cell !== null && !Number.isNaN(cell);

@@ -1,5 +1,5 @@
 // Turns series into bands of states. A state is the text of a mapping, else the range of the thresholds, else the value.
-import { cached } from '../../../src/core/cached.ts';
+import { cached } from '../../../src/core/base/cached.ts';
 import type { Band, Period, State } from '../charts/bands.ts';
 import { show } from './look.ts';
 import { reduce } from './reduce.ts';

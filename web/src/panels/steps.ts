@@ -1,9 +1,9 @@
 // Chooses the times at which the queries of a panel are evaluated, and fills in the macros that depend on them.
 //
 // As in Grafana, a panel has an interval, and each query a step. The step is the interval, unless the query has a `stepMin` or a `stepFactor`.
-import { roundSeconds, stepSecondsOf } from '../../../src/core/dashboards/intervals.ts';
-import { isOverTime } from '../../../src/core/dashboards/model.ts';
-import { fillMacros, type MacroTimes, variablesIn } from '../../../src/core/dashboards/variables.ts';
+import { roundSeconds, stepSecondsOf } from '../../../src/core/features/saved-dashboards/intervals.ts';
+import { isOverTime } from '../../../src/core/features/saved-dashboards/model.ts';
+import { fillMacros, type MacroTimes, variablesIn } from '../../../src/core/features/saved-dashboards/variables.ts';
 import type { PanelQuery, PanelSettings } from './panel-spec.ts';
 import type { Grid, Stepping } from './results.ts';
 

@@ -1,6 +1,6 @@
 // The transformations of a panel. They give the rows, the columns and the names that they give in Grafana.
-import { cached } from '../../../src/core/cached.ts';
-import type { Transformation } from '../../../src/core/dashboards/model.ts';
+import { cached } from '../../../src/core/base/cached.ts';
+import type { Transformation } from '../../../src/core/features/saved-dashboards/model.ts';
 import {
   type Cell,
   type Column,

@@ -1,6 +1,6 @@
 // Writes the values of results in their units. A query can return any number, so these also format negative, huge and tiny ones.
-import { SI_PREFIXES, type Unit, unitOf } from '../../../src/core/dashboards/units.ts';
-import { fixed, significant, WHOLES } from '../../../src/core/rounding.ts';
+import { SI_PREFIXES, type Unit, unitOf } from '../../../src/core/features/saved-dashboards/units.ts';
+import { fixed, significant, WHOLES } from '../../../src/core/base/text/rounding.ts';
 import { decimal, roundStep, type ValueScale } from '../charts/value-scale.ts';
 import { duration, longDuration, timeOfDay } from '../parts/format.ts';
 

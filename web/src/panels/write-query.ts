@@ -1,5 +1,5 @@
 // Writes PromQL for what the other pages ask in vedette's own terms: selectors with globs, hosts, and functions such as `p95`.
-import { operatorAcross } from '../../../src/core/prometheus/across.ts';
+import { operatorAcross } from '../../../src/core/data/prometheus/across.ts';
 import { anyNameOf, type Measure, promqlLabel, promqlName } from './promql-names.ts';
 
 /** A regular expression for exactly this text. */

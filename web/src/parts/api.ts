@@ -1,5 +1,5 @@
 // The pages' client of the dashboard (src/client), and its HTTP requests. Their types come from the table of routes.
-import type { RouteAt } from '../../../src/actors/api/table/json.ts';
+import type { RouteAt } from '../../../src/actors/base/api/table/json.ts';
 import {
   type AnswerOf,
   ApiError,

@@ -1,7 +1,7 @@
-// Formats numbers and times. Unknown values are shown as an en dash. src/core/rounding.ts keeps the figures true.
-import { fixed, percentFigure, significant, WHOLES } from '../../../src/core/rounding.ts';
+// Formats numbers and times. Unknown values are shown as an en dash. src/core/base/text/rounding.ts keeps the figures true.
+import { fixed, percentFigure, significant, WHOLES } from '../../../src/core/base/text/rounding.ts';
 
-export { fixed } from '../../../src/core/rounding.ts';
+export { fixed } from '../../../src/core/base/text/rounding.ts';
 
 type Value = number | null | undefined;
 const isMissing = (value: Value): value is null | undefined =>

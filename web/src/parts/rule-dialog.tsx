@@ -2,7 +2,7 @@
 // lately.
 import { createEffect, createMemo, createSignal, For, lazy, onCleanup, onMount, Show, untrack } from 'solid-js';
 import { Portal } from 'solid-js/web';
-import { testedText } from '../../../src/core/alerts/tested-text.ts';
+import { testedText } from '../../../src/core/alerts/rules/tested-text.ts';
 import { reloadAlerts, type Rule } from '../store/alerts.ts';
 import { mainMetrics, type Metric, metricOf } from '../store/metrics.ts';
 import { type Json, ApiError, messageOf, request } from './api.ts';

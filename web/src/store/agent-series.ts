@@ -1,9 +1,9 @@
 // Tells which series mean what the agent's mean.
-import { COLLECTOR_LABELS, SHARES } from '../../../src/core/host-figures/derived.ts';
-import { OLD_DISKS, OLD_INTERFACES } from '../../../src/core/host-figures/devices.ts';
+import { COLLECTOR_LABELS, SHARES } from '../../../src/core/data/host-figures/derived.ts';
+import { OLD_DISKS, OLD_INTERFACES } from '../../../src/core/data/host-figures/devices.ts';
 import type { Series } from '../stream/rows.ts';
 
-export { DERIVED_FROM, isDerived } from '../../../src/core/host-figures/derived.ts';
+export { DERIVED_FROM, isDerived } from '../../../src/core/data/host-figures/derived.ts';
 
 /** True for a series with the name of an agent's metric, but the labels of the OpenTelemetry Collector, or a share of only one state. */
 export function isForeign({ metric, labels }: Pick<Series, 'metric' | 'labels'>): boolean {

@@ -1,8 +1,8 @@
 // The alerts of the cluster, from a stream. While that is silent, requests get them, or the reason. docs/alerts.md describes the responses.
 import { createMemo, createRoot } from 'solid-js';
 import { createStore, reconcile } from 'solid-js/store';
-import { rankOf } from '../../../src/core/alerts/severity.ts';
-import { cached } from '../../../src/core/cached.ts';
+import { rankOf } from '../../../src/core/base/severity.ts';
+import { cached } from '../../../src/core/base/cached.ts';
 import { client, type Json } from '../parts/api.ts';
 import { createLoader } from '../parts/loader.ts';
 import { fetchAlerts } from './long-lists.ts';

@@ -3,8 +3,8 @@
 //   web  eu-west             parts of the name or of a label's value; all must match
 //   db-*  web-1,web-3        globs and lists of names; one must match. `web-1 web-3` is a list, too, if both are hosts
 //   role=db  rack=r*         labels; all must match, but of several with the same key only one
-import { labelsOfHost, splitValues } from '../../../src/core/labels.ts';
-import { promqlLabel } from '../../../src/core/prometheus/names.ts';
+import { labelsOfHost, splitValues } from '../../../src/core/data/model/labels.ts';
+import { promqlLabel } from '../../../src/core/data/prometheus/names.ts';
 import { type Host, hostName } from './host.ts';
 
 type Named = Pick<Host, 'hostId' | 'labels'> & Partial<Pick<Host, 'jobs'>>;

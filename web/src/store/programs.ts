@@ -5,10 +5,10 @@ import {
   PROGRAM_CPU,
   PROGRAM_MEMORY,
   UNIT_NAME,
-} from '../../../src/core/programs/program.ts';
+} from '../../../src/core/data/model/program.ts';
 import { bytes, fixed } from '../parts/format.ts';
 
-export { OTHER, placeName, PROGRAM_NAME, workloadName } from '../../../src/core/programs/program.ts';
+export { OTHER, placeName, PROGRAM_NAME, workloadName } from '../../../src/core/data/model/program.ts';
 
 export const PROGRAM_METRICS = { cpu: PROGRAM_CPU, memory: PROGRAM_MEMORY } as const;
 export type Resource = keyof typeof PROGRAM_METRICS;

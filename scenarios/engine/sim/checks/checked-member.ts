@@ -1,6 +1,6 @@
 // One member of a group, as the checkers see it.
-import type { RaftStatus } from '../../../../src/actors/raft/raft-group.ts';
-import type { BrokerId, GroupId, LogIndex, Term } from '../../../../src/core/ids.ts';
+import type { RaftStatus } from '../../../../src/actors/cluster/raft/raft-group.ts';
+import type { BrokerId, GroupId, LogIndex, Term } from '../../../../src/core/base/ids.ts';
 import { createLogShadow, type LogShadow, type ShadowEntry } from './log-shadow.ts';
 
 export interface CheckedMember {

@@ -3,9 +3,9 @@
 //
 // Checking is incremental: only the part of a log that was not compared before is compared with the history. A turn that changed nothing
 // costs only a few comparisons of numbers.
-import type { LogEntry, LogWrite, RecoveredGroup } from '../../../../src/actors/stores/log-store.ts';
-import type { RaftStatus } from '../../../../src/actors/raft/raft-group.ts';
-import type { BrokerId, GroupId, LogIndex, Term } from '../../../../src/core/ids.ts';
+import type { LogEntry, LogWrite, RecoveredGroup } from '../../../../src/actors/base/stores/log/log-store.ts';
+import type { RaftStatus } from '../../../../src/actors/cluster/raft/raft-group.ts';
+import type { BrokerId, GroupId, LogIndex, Term } from '../../../../src/core/base/ids.ts';
 import type { RaftMessage } from '../../../../src/machines/raft/messages.ts';
 import type { Configuration } from '../../../../src/machines/raft/membership.ts';
 import { type CheckedMember, createCheckedMember } from './checked-member.ts';

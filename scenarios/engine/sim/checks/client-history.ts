@@ -1,8 +1,8 @@
 // The requests and responses of the clients of one group, as operations on registers. A proposal writes its own number to one of a few keys.
 // A read returns the newest value of a key that was applied at the member that answered. At the end of a run, the history must be
 // linearizable. The value of a read is looked up in the committed entries, at the index that the member had applied.
-import type { GroupId, LogIndex } from '../../../../src/core/ids.ts';
-import type { Outcome } from '../../../../src/core/outcome.ts';
+import type { GroupId, LogIndex } from '../../../../src/core/base/ids.ts';
+import type { Outcome } from '../../../../src/core/data/cluster/outcome.ts';
 import { describeContradiction, findContradiction, type Operation } from './linearizable.ts';
 import { rule } from './violation.ts';
 

@@ -1,7 +1,7 @@
 // The committed entries of one group. Every member's log must agree with them (Ongaro 2014, figure 3.2: leader completeness, log matching),
 // they must be durable on a quorum, and must stay on one when members truncate their logs.
-import type { LogWrite } from '../../../../src/actors/stores/log-store.ts';
-import type { BrokerId, LogIndex, Term } from '../../../../src/core/ids.ts';
+import type { LogWrite } from '../../../../src/actors/base/stores/log/log-store.ts';
+import type { BrokerId, LogIndex, Term } from '../../../../src/core/base/ids.ts';
 import { type Configuration, foundedBy, inForce, membersOf } from '../../../../src/machines/raft/membership.ts';
 import type { CheckedGroup } from './checked-member.ts';
 import type { History } from './history.ts';

@@ -1,7 +1,7 @@
 // The history of a group: the committed entries in order, and what clients were told. The member that commits an entry first defines the
 // history, and all others are compared with it.
-import type { GroupId, LogIndex, Term } from '../../../../src/core/ids.ts';
-import type { Outcome } from '../../../../src/core/outcome.ts';
+import type { GroupId, LogIndex, Term } from '../../../../src/core/base/ids.ts';
+import type { Outcome } from '../../../../src/core/data/cluster/outcome.ts';
 import { type AskedRead, createClientHistory } from './client-history.ts';
 import type { ShadowEntry } from './log-shadow.ts';
 import { rule } from './violation.ts';

@@ -12,7 +12,7 @@
 //   2. A value that will still be read is not overwritten, because it never comes back.
 //   3. Otherwise a write whose value is never read comes next, because it does no harm. Only the order of writes that are read later is a
 //      choice.
-import { present } from '../../../../src/core/assert.ts';
+import { present } from '../../../../src/core/base/assert.ts';
 
 export interface Operation {
   readonly key: number;

@@ -2,10 +2,10 @@
 // stay broken. The core must elect a leader, answer a read at each of its members, commit a new write, and agree, within a time limit.
 // This finds clusters that recover only because something else changes. The reads come first, because a write can release a read that
 // hangs.
-import type { BrokerId, Millis } from '../../../../src/core/ids.ts';
+import type { BrokerId, Millis } from '../../../../src/core/base/ids.ts';
 import { isMemberOf } from '../../../../src/machines/raft/membership.ts';
 import type { Random } from '../../../../src/streams/random.ts';
-import type { VirtualClock } from '../../../../src/streams/virtual-clock.ts';
+import type { VirtualClock } from '../../../../src/streams/time/virtual-clock.ts';
 import type { Clients } from '../clients.ts';
 import type { Cluster } from '../cluster.ts';
 import type { SimOptions } from '../options.ts';

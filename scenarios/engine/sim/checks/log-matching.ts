@@ -1,6 +1,6 @@
 // The log matching property (Ongaro's dissertation, §3.5): if two logs have an entry with the same index and term, they are equal up to
 // there. By induction it is enough to check that all such entries have the same contents and the same previous term.
-import type { LogIndex, Term } from '../../../../src/core/ids.ts';
+import type { LogIndex, Term } from '../../../../src/core/base/ids.ts';
 import type { ShadowEntry } from './log-shadow.ts';
 import { rule } from './violation.ts';
 

@@ -1,8 +1,8 @@
 // The expected contents of one member's log: what was written, and what of it is durable. The checker keeps its own record, and compares it
 // with the store only after a restart.
-import type { LogEntry, LogWrite } from '../../../../src/actors/stores/log-store.ts';
-import type { BrokerId, LogIndex, Term } from '../../../../src/core/ids.ts';
-import { decodeConfiguration } from '../../../../src/actors/raft/configuration-codec.ts';
+import type { LogEntry, LogWrite } from '../../../../src/actors/base/stores/log/log-store.ts';
+import type { BrokerId, LogIndex, Term } from '../../../../src/core/base/ids.ts';
+import { decodeConfiguration } from '../../../../src/actors/cluster/raft/configuration-codec.ts';
 import type { Configuration } from '../../../../src/machines/raft/membership.ts';
 import { proposalIn } from '../payload.ts';
 

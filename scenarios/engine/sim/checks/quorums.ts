@@ -1,5 +1,5 @@
 // Quorums for the checkers and the faults: a majority of the voters, and also of the old voters during a membership change.
-import type { BrokerId } from '../../../../src/core/ids.ts';
+import type { BrokerId } from '../../../../src/core/base/ids.ts';
 import type { Configuration } from '../../../../src/machines/raft/membership.ts';
 
 const isMajority = (voters: readonly BrokerId[], has: (voter: BrokerId) => boolean): boolean =>

@@ -3,8 +3,8 @@
 // elected, and may have committed more.
 //
 //   client asks ─▶ a quorum answers heartbeats of the leader ─▶ the leader names an index ─▶ client is answered
-import type { RaftStatus } from '../../../../src/actors/raft/raft-group.ts';
-import type { BrokerId, Term } from '../../../../src/core/ids.ts';
+import type { RaftStatus } from '../../../../src/actors/cluster/raft/raft-group.ts';
+import type { BrokerId, Term } from '../../../../src/core/base/ids.ts';
 import type { RaftMessage } from '../../../../src/machines/raft/messages.ts';
 import type { CheckedGroup } from './checked-member.ts';
 import type { AskedRead } from './client-history.ts';

@@ -1,6 +1,6 @@
 // Checks roles and messages: a term has one leader, which has all earlier commits. A member votes once per term. A vote is durable
 // before it is sent, and an entry before it is acknowledged.
-import type { BrokerId, LogIndex, Term } from '../../../../src/core/ids.ts';
+import type { BrokerId, LogIndex, Term } from '../../../../src/core/base/ids.ts';
 import type { RaftMessage } from '../../../../src/machines/raft/messages.ts';
 import type { CheckedGroup } from './checked-member.ts';
 import { type Committed, sameEntry } from './committed.ts';

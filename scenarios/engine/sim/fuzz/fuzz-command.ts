@@ -2,8 +2,8 @@
 // them in parallel, and shrinks and saves those that fail.
 import { accessSync, constants, existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { describeError, invalidArgument } from '../../../../src/core/errors.ts';
-import { parseCount } from '../../../../src/core/units.ts';
+import { describeError, invalidArgument } from '../../../../src/core/base/errors.ts';
+import { parseCount } from '../../../../src/core/base/text/units.ts';
 import { isWorldBug, type WorldBug } from '../../lives/planted.ts';
 import { fuzzAll } from './fuzz-pool.ts';
 import type { SeedReport } from './fuzz-seed.ts';

@@ -1,5 +1,5 @@
 // Runs one seed. If it fails, finds a small run that fails in the same way, and returns it as a scenario file.
-import { describeError } from '../../../../src/core/errors.ts';
+import { describeError } from '../../../../src/core/base/errors.ts';
 import { drawSchedule } from '../draw-schedule.ts';
 import { drawOptions } from '../options.ts';
 import { type PlantedBug, plantedBugs } from '../planted.ts';

@@ -1,7 +1,7 @@
 // Wraps the ports of a member and changes some of their functions.
-import type { SnapshotPorts } from '../../../../src/actors/raft/snapshots/group-snapshots.ts';
-import type { RaftGroup } from '../../../../src/actors/raft/raft-group.ts';
-import type { LogStore } from '../../../../src/actors/stores/log-store.ts';
+import type { SnapshotPorts } from '../../../../src/actors/cluster/raft/snapshots/group-snapshots.ts';
+import type { RaftGroup } from '../../../../src/actors/cluster/raft/raft-group.ts';
+import type { LogStore } from '../../../../src/actors/base/stores/log/log-store.ts';
 
 export function logWith(log: LogStore, change: Partial<LogStore>): LogStore {
   return {

@@ -1,5 +1,5 @@
 // Planted bugs in committing and truncating.
-import type { BrokerId, LogIndex } from '../../../../src/core/ids.ts';
+import type { BrokerId, LogIndex } from '../../../../src/core/base/ids.ts';
 import type { Decision, RaftContext } from '../../../../src/machines/raft/context.ts';
 import { apply, type RaftEffect } from '../../../../src/machines/raft/effects.ts';
 import * as following from '../../../../src/machines/raft/following.ts';

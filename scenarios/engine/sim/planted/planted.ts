@@ -1,11 +1,11 @@
 // A planted bug changes a port of a member, or a decision of its chart.
-import type { SnapshotPorts } from '../../../../src/actors/raft/snapshots/group-snapshots.ts';
-import type { RaftGroup } from '../../../../src/actors/raft/raft-group.ts';
-import type { Disk } from '../../../../src/actors/stores/disk.ts';
-import type { LogStore } from '../../../../src/actors/stores/log-store.ts';
-import type { BrokerId } from '../../../../src/core/ids.ts';
+import type { SnapshotPorts } from '../../../../src/actors/cluster/raft/snapshots/group-snapshots.ts';
+import type { RaftGroup } from '../../../../src/actors/cluster/raft/raft-group.ts';
+import type { Disk } from '../../../../src/actors/base/stores/disk/disk.ts';
+import type { LogStore } from '../../../../src/actors/base/stores/log/log-store.ts';
+import type { BrokerId } from '../../../../src/core/base/ids.ts';
 import type { raftMachine } from '../../../../src/machines/raft/raft-machine.ts';
-import type { Clock } from '../../../../src/streams/clock.ts';
+import type { Clock } from '../../../../src/streams/time/clock.ts';
 import type { RaftEnvelope } from '../../../../src/streams/envelope.ts';
 
 /** All fields are optional. An object is used for one run only, so it may have state. */

@@ -7,7 +7,7 @@ import { answerReads } from '../../../../src/machines/raft/reads.ts';
 import { groupWith } from './around.ts';
 import { chartWith } from './chart.ts';
 import type { Planted } from './planted.ts';
-import { notDone } from '../../../../src/core/outcome.ts';
+import { notDone } from '../../../../src/core/data/cluster/outcome.ts';
 
 export const withoutQuorum: Planted = {
   group: (group, clock) =>

@@ -1,7 +1,7 @@
 // Planted bugs in storing data, and in trusting it after a restart.
-import type { DiskFile } from '../../../../src/actors/stores/disk.ts';
-import type { LogEntry, LogStore, LogWrite, RecoveredGroup } from '../../../../src/actors/stores/log-store.ts';
-import type { BrokerId } from '../../../../src/core/ids.ts';
+import type { DiskFile } from '../../../../src/actors/base/stores/disk/disk.ts';
+import type { LogEntry, LogStore, LogWrite, RecoveredGroup } from '../../../../src/actors/base/stores/log/log-store.ts';
+import type { BrokerId } from '../../../../src/core/base/ids.ts';
 import { foundedBy, inForce } from '../../../../src/machines/raft/membership.ts';
 import { logWith, snapshotsWith } from './around.ts';
 import type { Planted } from './planted.ts';

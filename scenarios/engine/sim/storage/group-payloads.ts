@@ -1,8 +1,8 @@
 // Finds the payloads of one group in a log segment, so that a fault can damage only this group.
-import { crc32c } from '../../../../src/actors/stores/native-functions.ts';
-import { type GroupId, groupNumber } from '../../../../src/core/ids.ts';
-import { SEGMENT_HEADER_BYTES } from '../../../../src/core/log/log-format.ts';
-import { type ReadBatch, readBatch } from '../../../../src/core/log/log-tail.ts';
+import { crc32c } from '../../../../src/actors/base/stores/native-functions.ts';
+import { type GroupId, groupNumber } from '../../../../src/core/base/ids.ts';
+import { SEGMENT_HEADER_BYTES } from '../../../../src/core/data/raft-log/log-format.ts';
+import { type ReadBatch, readBatch } from '../../../../src/core/data/raft-log/log-tail.ts';
 import type { Extent } from './sim-disk.ts';
 
 function payloadsIn({ header, records, end }: ReadBatch, group: number): Extent[] {

@@ -1,6 +1,6 @@
 // The latency of a simulated disk. If the disk becomes slow, hangs or recovers during an operation, the remaining time is drawn again.
-import type { Millis } from '../../../../src/core/ids.ts';
-import type { Clock, Timer } from '../../../../src/streams/clock.ts';
+import type { Millis } from '../../../../src/core/base/ids.ts';
+import type { Clock, Timer } from '../../../../src/streams/time/clock.ts';
 import type { Random } from '../../../../src/streams/random.ts';
 import type { DiskOptions } from '../options.ts';
 

@@ -1,11 +1,11 @@
 // A fast log store for the simulator. It loses as much as its contract allows: a write becomes durable only with its sync. After a crash, the
 // first few writes of the batch in progress may survive, and later ones never do.
-import { assert } from '../../../../src/core/assert.ts';
-import type { GroupId, LogIndex, Millis, Term } from '../../../../src/core/ids.ts';
-import type { LogEntry, LogStore, LogWrite, RecoveredGroup } from '../../../../src/actors/stores/log-store.ts';
+import { assert } from '../../../../src/core/base/assert.ts';
+import type { GroupId, LogIndex, Millis, Term } from '../../../../src/core/base/ids.ts';
+import type { LogEntry, LogStore, LogWrite, RecoveredGroup } from '../../../../src/actors/base/stores/log/log-store.ts';
 import type { HardState } from '../../../../src/machines/raft/effects.ts';
 import type { TermRun } from '../../../../src/machines/raft/messages.ts';
-import type { Clock } from '../../../../src/streams/clock.ts';
+import type { Clock } from '../../../../src/streams/time/clock.ts';
 import type { Random } from '../../../../src/streams/random.ts';
 import { createLatency, type Latency } from './latency.ts';
 import type { DiskOptions } from '../options.ts';

@@ -1,16 +1,16 @@
 // The snapshots of a simulated process: the real store on a simulated disk, and the real transfers over the simulated network. The state in
 // them is a hash over all applied entries, which the checker can recompute.
 import { Observable } from 'rxjs';
-import { createSnapshotReceiver } from '../../../../src/actors/raft/snapshots/snapshot-receiver.ts';
-import { createSnapshotSender } from '../../../../src/actors/raft/snapshots/snapshot-sender.ts';
-import { crc32c } from '../../../../src/actors/stores/native-functions.ts';
-import type { SnapshotPorts } from '../../../../src/actors/raft/snapshots/group-snapshots.ts';
-import type { RaftGroup, StateMachine } from '../../../../src/actors/raft/raft-group.ts';
-import type { LogEntry } from '../../../../src/actors/stores/log-store.ts';
-import { openSnapshots, type SnapshotStore } from '../../../../src/actors/stores/snapshots.ts';
-import type { BrokerId, GroupId, LogIndex, Millis } from '../../../../src/core/ids.ts';
-import type { SnapshotLimits } from '../../../../src/core/limits.ts';
-import type { ClockView } from '../../../../src/streams/clock-view.ts';
+import { createSnapshotReceiver } from '../../../../src/actors/cluster/raft/snapshots/snapshot-receiver.ts';
+import { createSnapshotSender } from '../../../../src/actors/cluster/raft/snapshots/snapshot-sender.ts';
+import { crc32c } from '../../../../src/actors/base/stores/native-functions.ts';
+import type { SnapshotPorts } from '../../../../src/actors/cluster/raft/snapshots/group-snapshots.ts';
+import type { RaftGroup, StateMachine } from '../../../../src/actors/cluster/raft/raft-group.ts';
+import type { LogEntry } from '../../../../src/actors/base/stores/log/log-store.ts';
+import { openSnapshots, type SnapshotStore } from '../../../../src/actors/base/stores/snapshots/snapshots.ts';
+import type { BrokerId, GroupId, LogIndex, Millis } from '../../../../src/core/base/ids.ts';
+import type { SnapshotLimits } from '../../../../src/core/base/limits.ts';
+import type { ClockView } from '../../../../src/streams/time/clock-view.ts';
 import type { Random } from '../../../../src/streams/random.ts';
 import type { SnapshotMessage } from '../../../../src/streams/snapshot-message.ts';
 import type { Wire } from '../../../../src/streams/wire.ts';

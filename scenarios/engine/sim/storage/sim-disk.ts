@@ -1,9 +1,9 @@
 // A simulated disk. Readers see every write at once, but only a synced write is sure to survive a crash. Of the others, any sectors may
 // survive, in any combination. The disk can also fill up, hang, fail and lose bits.
-import { present } from '../../../../src/core/assert.ts';
-import { VedetteError } from '../../../../src/core/errors.ts';
-import { type Disk, type DiskFile, writeThenSync } from '../../../../src/actors/stores/disk.ts';
-import type { Clock } from '../../../../src/streams/clock.ts';
+import { present } from '../../../../src/core/base/assert.ts';
+import { VedetteError } from '../../../../src/core/base/errors.ts';
+import { type Disk, type DiskFile, writeThenSync } from '../../../../src/actors/base/stores/disk/disk.ts';
+import type { Clock } from '../../../../src/streams/time/clock.ts';
 import type { Random } from '../../../../src/streams/random.ts';
 import { takeBytes } from '../arena.ts';
 import { Died } from '../awaits.ts';

@@ -1,7 +1,7 @@
 // The log storage of a simulated process. It survives the process, which opens it at every start.
-import type { GroupId, Millis } from '../../../../src/core/ids.ts';
-import type { Clock } from '../../../../src/streams/clock.ts';
-import type { LogStore } from '../../../../src/actors/stores/log-store.ts';
+import type { GroupId, Millis } from '../../../../src/core/base/ids.ts';
+import type { Clock } from '../../../../src/streams/time/clock.ts';
+import type { LogStore } from '../../../../src/actors/base/stores/log/log-store.ts';
 import type { Latency, Slowness } from './latency.ts';
 import type { DiskAwait } from '../schedule.ts';
 import type { SimDisk } from './sim-disk.ts';

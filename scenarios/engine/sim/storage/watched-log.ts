@@ -1,6 +1,6 @@
 // Wraps the log store of a member, and reports what is written and what is durable.
-import type { LogEntry, LogStore, LogWrite, RecoveredGroup } from '../../../../src/actors/stores/log-store.ts';
-import type { GroupId, LogIndex, Millis } from '../../../../src/core/ids.ts';
+import type { LogEntry, LogStore, LogWrite, RecoveredGroup } from '../../../../src/actors/base/stores/log/log-store.ts';
+import type { GroupId, LogIndex, Millis } from '../../../../src/core/base/ids.ts';
 
 export class WatchedLog implements LogStore {
   readonly #log: LogStore;

@@ -3,12 +3,12 @@
 //
 // A second connection sends rows for the minutes before the start, so that charts are not empty at first. It is separate, so that it does not delay
 // live rows.
-import type { AgentId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Timer } from '../../streams/clock.ts';
-import { type BrokerLinkStatus, openBrokerLink, type ReporterPorts } from '../agent/broker-link.ts';
-import { addPrograms, addReadings } from '../agent/host-readings.ts';
-import { createSampleBuilder, type SampleBuilder } from '../agent/sample-builder.ts';
+import type { AgentId, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Timer } from '../../../streams/time/clock.ts';
+import { type BrokerLinkStatus, openBrokerLink, type ReporterPorts } from '../link/broker-link.ts';
+import { addPrograms, addReadings } from '../host-readings.ts';
+import { createSampleBuilder, type SampleBuilder } from '../sample-builder.ts';
 import { createPastSamples } from './past-samples.ts';
 import { createRoster, type Role, type SyntheticHost } from './roster.ts';
 import { createHostModel, type HostModel } from './synthetic-host.ts';

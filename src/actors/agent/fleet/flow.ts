@@ -1,6 +1,6 @@
 // A flow is a continuous activity with a changing rate, such as work or network traffic. Its total up to any time is given by a formula. So no
 // state is needed between two samples, and counters always match the rates.
-import type { Random } from '../../streams/random.ts';
+import type { Random } from '../../../streams/random.ts';
 
 /** The total from 1970 until the given second. Never decreases. */
 export type Flow = (seconds: number) => number;

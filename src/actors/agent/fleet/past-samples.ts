@@ -1,9 +1,9 @@
 // Creates the history of synthetic hosts: samples from before their start. Each host's history is one batch, because a shard stores rows in
 // chunks of consecutive times: if old and new rows alternated, each would need its own chunk.
-import type { vedette } from '../../core/proto.ts';
-import { pack, seriesToProto } from '../../core/series-codec.ts';
-import type { WaitingRows } from '../agent/broker-link.ts';
-import type { Sample } from '../agent/collector.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import { pack, seriesToProto } from '../../../core/data/model/series-codec.ts';
+import type { WaitingRows } from '../link/broker-link.ts';
+import type { Sample } from '../collector.ts';
 import type { FleetMember } from './waiting-samples.ts';
 
 /**

@@ -1,6 +1,6 @@
 // The synthetic hosts: the hosts of a small company in three regions. Host n is the same in a fleet of any size.
-import type { HostId } from '../../core/ids.ts';
-import { createRandom, type Random } from '../../streams/random.ts';
+import type { HostId } from '../../../core/base/ids.ts';
+import { createRandom, type Random } from '../../../streams/random.ts';
 
 export interface Role {
   readonly name: string;

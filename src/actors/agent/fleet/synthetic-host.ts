@@ -1,8 +1,8 @@
 // Simulates the kernel readings of a host. The readings depend only on the host and the time.
-import { CPU_MODES, type CpuTimes, type DiskCounters } from '../../core/linux-proc.ts';
-import { memoryOf } from '../../core/linux/memory.ts';
-import type { CpuReadings, HostReadings } from '../agent/host-readings.ts';
-import type { FilesystemUsage } from '../agent/host/filesystem-usage.ts';
+import { CPU_MODES, type CpuTimes, type DiskCounters } from '../../../core/data/linux/linux-proc.ts';
+import { memoryOf } from '../../../core/data/linux/memory.ts';
+import type { CpuReadings, HostReadings } from '../host-readings.ts';
+import type { FilesystemUsage } from '../watch/host/filesystem-usage.ts';
 import { createFlow, type Flow, type FlowShape } from './flow.ts';
 import type { Behaviour, Role, SyntheticHost } from './roster.ts';
 

@@ -1,7 +1,7 @@
 // Simulates the programs of a host, which share the CPU time and the memory of its model.
-import { CONTAINER_NAME, OTHER, type Place, programLabels, UNIT_NAME } from '../../core/programs/program.ts';
-import type { CpuReadings, HostReadings } from '../agent/host-readings.ts';
-import type { ProgramReadings } from '../agent/programs/programs.ts';
+import { CONTAINER_NAME, OTHER, type Place, programLabels, UNIT_NAME } from '../../../core/data/model/program.ts';
+import type { CpuReadings, HostReadings } from '../host-readings.ts';
+import type { ProgramReadings } from '../watch/programs/programs.ts';
 import type { SyntheticHost } from './roster.ts';
 
 /** The shares are of the CPU time without the job's, and of the used memory. */

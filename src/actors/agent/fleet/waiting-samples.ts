@@ -1,10 +1,10 @@
 // The unacknowledged samples of a fleet. Only their times are stored. The samples are computed when they are sent.
-import { limits } from '../../core/limits.ts';
-import type { vedette } from '../../core/proto.ts';
-import { pack, seriesToProto } from '../../core/series-codec.ts';
-import type { Batcher } from '../agent/batcher.ts';
-import type { WaitingRows } from '../agent/broker-link.ts';
-import type { Sample } from '../agent/collector.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import { pack, seriesToProto } from '../../../core/data/model/series-codec.ts';
+import type { Batcher } from '../link/batcher.ts';
+import type { WaitingRows } from '../link/broker-link.ts';
+import type { Sample } from '../collector.ts';
 import type { SyntheticHost } from './roster.ts';
 
 export interface FleetMember {

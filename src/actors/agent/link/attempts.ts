@@ -1,7 +1,7 @@
 // Remembers how an agent's attempts to open a session have ended, since a broker last accepted one.
-import { NOTHING_LISTENS, type VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import type { Clock } from '../../streams/clock.ts';
+import { NOTHING_LISTENS, type VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
 
 export interface Attempts {
   /** @returns true if the broker refused the last connection. If it takes this one, it has just started. */

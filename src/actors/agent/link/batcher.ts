@@ -1,11 +1,11 @@
 // Builds the batches of one session from the queued rows. Consecutive rows with the same schema (list of series) share a frame: one message
 // with their times and values. A schema is announced in the first batch that uses it. All but the last one are retired with their batch, so
 // a session can see any number of them.
-import type { vedette } from '../../core/proto.ts';
-import { seriesBytes } from '../../core/series-codec.ts';
-import type { SampleQueue } from '../stores/queue.ts';
-import type { KnownSchema } from './schema-changes.ts';
-import { decodeRow, type SchemaTable } from './schema-table.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import { seriesBytes } from '../../../core/data/model/series-codec.ts';
+import type { SampleQueue } from '../../base/stores/queue/queue.ts';
+import type { KnownSchema } from '../schema-changes.ts';
+import { decodeRow, type SchemaTable } from '../schema-table.ts';
 import { createSessionEncoder, type Row, type SessionEncoder } from './session-encoder.ts';
 
 export interface OutgoingBatch {

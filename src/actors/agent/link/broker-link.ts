@@ -4,21 +4,21 @@
 //         ▲                         │
 //         └───── acknowledged ◀─────┘
 import type { Subscription } from 'rxjs';
-import { clockSkew } from '../../core/clock-skew.ts';
-import { describeError, VedetteError } from '../../core/errors.ts';
-import type { AgentId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { sameLabels } from '../../core/names.ts';
-import type { vedette } from '../../core/proto.ts';
-import { listToProto, sameLists, type ServiceList } from '../../core/services/host-service.ts';
-import { type AgentEffect, agentMachine } from '../../machines/agent.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import type { Random } from '../../streams/random.ts';
-import { nextTargetDelay } from '../../streams/backoff.ts';
-import { runMachine } from '../../streams/run-machine.ts';
-import type { Wire } from '../../streams/wire.ts';
-import type { MonitorClient } from '../api/monitor-client.ts';
+import { clockSkew } from '../../../core/base/clock-skew.ts';
+import { describeError, VedetteError } from '../../../core/base/errors.ts';
+import type { AgentId, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { sameLabels } from '../../../core/data/model/names.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import { listToProto, sameLists, type ServiceList } from '../../../core/data/model/host-service.ts';
+import { type AgentEffect, agentMachine } from '../../../machines/agent.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
+import type { Inspector } from '../../../streams/charts/inspector.ts';
+import type { Random } from '../../../streams/random.ts';
+import { nextTargetDelay } from '../../../streams/time/backoff.ts';
+import { runMachine } from '../../../streams/charts/run-machine.ts';
+import type { Wire } from '../../../streams/wire.ts';
+import type { MonitorClient } from '../../base/api/monitor-client.ts';
 import { createAttempts } from './attempts.ts';
 import type { Batcher } from './batcher.ts';
 import { answerQuestion, logAccessOf, type QuestionPorts } from './broker-questions.ts';

@@ -1,12 +1,12 @@
 // Answers the questions that a broker asks over an agent's session: about its statecharts, its logs, and services to forget.
-import { describeError } from '../../core/errors.ts';
-import { vedette } from '../../core/proto.ts';
-import type { Forgetting } from '../../core/services/host-service.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import { answerOverChannel } from '../inspector/machine-channel.ts';
-import type { MachineQuestion } from '../inspector/machine-questions.ts';
-import type { SearchLogs } from './logs/answer-searches.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import type { Forgetting } from '../../../core/data/model/host-service.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { Inspector } from '../../../streams/charts/inspector.ts';
+import { answerOverChannel } from '../../base/inspector/machine-channel.ts';
+import type { MachineQuestion } from '../../base/inspector/machine-questions.ts';
+import type { SearchLogs } from '../watch/logs/answer-searches.ts';
 
 export interface QuestionPorts {
   readonly clock: Clock;

@@ -5,17 +5,17 @@
 //   1. A change is from a schema that is announced in this session, so the broker need not remember anything else.
 //   2. The Hello names the schema of the last acknowledged row by its hash. It counts as announced only if the broker says that it knows it.
 //   3. A broker also refuses the changes of a schema that it has refused. So after a refusal, this process sends whole schemas.
-import { cached } from '../../core/cached.ts';
-import type { SeriesDefinition } from '../../core/frame.ts';
-import { limits } from '../../core/limits.ts';
-import { sortedLabels } from '../../core/names.ts';
-import type { vedette } from '../../core/proto.ts';
-import { DeltaWriter } from '../../core/row-deltas.ts';
-import { changeBetween } from '../../core/schema-change.ts';
-import { seriesToProto, unpack } from '../../core/series-codec.ts';
-import { hashOf } from '../shard/schema-hash.ts';
-import type { KnownSchema } from './schema-changes.ts';
-import type { SchemaTable } from './schema-table.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { SeriesDefinition } from '../../../core/data/model/frame.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { sortedLabels } from '../../../core/data/model/names.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import { DeltaWriter } from '../../../core/data/model/row-deltas.ts';
+import { changeBetween } from '../../../core/data/model/schema-change.ts';
+import { seriesToProto, unpack } from '../../../core/data/model/series-codec.ts';
+import { hashOf } from '../../base/stores/schema-hash.ts';
+import type { KnownSchema } from '../schema-changes.ts';
+import type { SchemaTable } from '../schema-table.ts';
 
 export interface Row {
   readonly timestamp: number;

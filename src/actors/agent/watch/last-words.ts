@@ -1,27 +1,27 @@
 // With --journal: finds failures, reads the last log lines about each, and sends them until a broker has them.
 //
-//   sample ─▶ a unit is broken, or the OOM  kills rise ─▶ journalctl ─┬▶ broker ─▶ control group (core/log-lines/excerpts.ts)
+//   sample ─▶ a unit is broken, or the OOM  kills rise ─▶ journalctl ─┬▶ broker ─▶ control group (core/alerts/causes/excerpts.ts)
 //   a watcher has a thing that fails ─────────────────▶ its own log ──┘
 //
 // Invariants
 //   1. Sampling never waits for this, and sending never waits for `journalctl`.
 //   2. The brokers learn of every new failure and of its end, even without lines. So they drop the lines of the one before.
-import { describeError, unavailable } from '../../core/errors.ts';
-import type { HostId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { journalArguments, type JournalExcerpt, parseJournal } from '../../core/log-lines/journal.ts';
-import { KERNEL, type Line } from '../../core/log-lines/lines.ts';
-import type { vedette } from '../../core/proto.ts';
-import { shellWord } from '../../core/services/shell.ts';
-import { backoffDelay } from '../../streams/backoff.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { Random } from '../../streams/random.ts';
-import { repeat } from '../../streams/repeat.ts';
-import { withDeadline } from '../../streams/run-work.ts';
-import type { MonitorClient } from '../api/monitor-client.ts';
-import { type AnyBrokerPorts, createAnyBroker } from './any-broker.ts';
-import type { Sample } from './collector.ts';
-import { createProblemLog, LASTING_MS } from './problem-log.ts';
+import { describeError, unavailable } from '../../../core/base/errors.ts';
+import type { HostId, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { journalArguments, type JournalExcerpt, parseJournal } from '../../../core/host/log-lines/journal.ts';
+import { KERNEL, type Line } from '../../../core/host/log-lines/lines.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import { shellWord } from '../../../core/host/services/shell.ts';
+import { backoffDelay } from '../../../streams/time/backoff.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { Random } from '../../../streams/random.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
+import { withDeadline } from '../../../streams/run-work.ts';
+import type { MonitorClient } from '../../base/api/monitor-client.ts';
+import { type AnyBrokerPorts, createAnyBroker } from '../link/any-broker.ts';
+import type { Sample } from '../collector.ts';
+import { createProblemLog, LASTING_MS } from '../../../streams/problem-log.ts';
 import type { FailingThing } from './watcher.ts';
 
 export interface LastWordsPorts extends AnyBrokerPorts<Pick<MonitorClient, 'sendLogLines'>> {

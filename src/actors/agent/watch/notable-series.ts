@@ -1,10 +1,10 @@
 // Series about things of which a host has hundreds. One is reported only while its value is notable, and for some time afterwards, so that
 // its alert ends with a value.
-import type { HostMetric } from '../../core/host-metrics.ts';
-import type { Millis } from '../../core/ids.ts';
-import { isObject } from '../../core/is-object.ts';
-import { limits } from '../../core/limits.ts';
-import type { SampleBuilder } from './sample-builder.ts';
+import type { HostMetric } from '../../../core/data/model/host-metrics.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { isObject } from '../../../core/base/is-object.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { SampleBuilder } from '../sample-builder.ts';
 
 export interface Figure {
   /** With sorted keys. */

@@ -1,7 +1,7 @@
 // What the folder of each watched thing gives the collector.
-import type { Millis } from '../../core/ids.ts';
-import type { Line } from '../../core/log-lines/lines.ts';
-import type { SampleBuilder } from './sample-builder.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import type { Line } from '../../../core/host/log-lines/lines.ts';
+import type { SampleBuilder } from '../sample-builder.ts';
 
 export interface Watcher {
   /** Adds what is known to the sample. It never waits: a slow question is asked in the background. @param now the monotonic time. */
@@ -13,7 +13,7 @@ export interface Watcher {
 }
 
 export interface FailingThing {
-  /** The `unit` of its lines. core/log-lines/excerpts.ts finds the alert by it. */
+  /** The `unit` of its lines. core/alerts/causes/excerpts.ts finds the alert by it. */
   readonly name: string;
   /** When this text changes, the lines are read again. */
   readonly failure: string;

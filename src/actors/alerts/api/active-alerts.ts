@@ -7,20 +7,20 @@ import {
   hostOrSubject,
   PAST_KEPT,
   shownAcknowledgement,
-} from '../../core/alerts/alert-log.ts';
-import { findCauses } from '../../core/alerts/cause.ts';
-import type { Dispatch } from '../../core/alerts/dispatch.ts';
-import { isServiceDown } from '../../core/alerts/meaning.ts';
-import { fatesOf } from '../../core/alerts/fate.ts';
-import { metricsInQuery } from '../../core/alerts/parsed-query.ts';
-import { ruleJson } from '../../core/alerts/rule.ts';
-import { adviceOf } from '../../core/alerts/text.ts';
-import { remembered } from '../../core/cached.ts';
-import { VedetteError } from '../../core/errors.ts';
-import type { vedette } from '../../core/proto.ts';
-import { forEachConcurrently } from '../../streams/concurrency.ts';
-import type { AlertJson, Alerts } from './alerts.ts';
-import type { AlertContext } from './context.ts';
+} from '../../../core/alerts/alert-log.ts';
+import { findCauses } from '../../../core/alerts/causes/cause.ts';
+import type { Dispatch } from '../../../core/alerts/send/dispatch.ts';
+import { isServiceDown } from '../../../core/alerts/rules/meaning.ts';
+import { fatesOf } from '../../../core/alerts/send/fate.ts';
+import { metricsInQuery } from '../../../core/alerts/rules/parsed-query.ts';
+import { ruleJson } from '../../../core/alerts/rules/rule.ts';
+import { adviceOf } from '../../../core/alerts/rules/text.ts';
+import { remembered } from '../../../core/base/cached.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import { forEachConcurrently } from '../../../streams/concurrency.ts';
+import type { AlertJson, Alerts } from '../alerts.ts';
+import type { AlertContext } from '../context.ts';
 
 /** Only a few changes may wait in the control group, and the evaluator needs room for its own. */
 const CHANGES_AT_ONCE = 25;

@@ -1,19 +1,19 @@
 // Rules, alerts, silences and receivers over HTTP (docs/alerts.md).
-import { routeTreeKind } from '../../core/alerts/alertmanager/route-tree.ts';
-import { inhibitionKind } from '../../core/alerts/inhibitions/inhibition.ts';
-import { receiverKind, ruleKind, silenceKind } from '../../core/alerts/kinds.ts';
-import { ACKNOWLEDGED, UNACKNOWLEDGED } from '../../core/control/audit-log.ts';
-import { contentOf } from '../../core/control/document-kind.ts';
-import { invalidArgument } from '../../core/errors.ts';
-import { durationOf } from '../../core/units.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { asksForLogs, type Caller, localCaller } from '../api/caller.ts';
-import { changed, fieldsOf, optionalVersion, type Route } from '../api/http-route.ts';
-import { createListChanges } from '../api/list-changes.ts';
-import { documentRoutes, saveDocument } from '../control/document-routes.ts';
-import { withHealth } from '../promql/rule-errors.ts';
-import type { Alerts } from './alerts.ts';
-import { route } from '../api/route.ts';
+import { routeTreeKind } from '../../../core/alerts/alertmanager/route-tree.ts';
+import { inhibitionKind } from '../../../core/alerts/inhibitions/inhibition.ts';
+import { receiverKind, ruleKind, silenceKind } from '../../../core/alerts/kinds.ts';
+import { ACKNOWLEDGED, UNACKNOWLEDGED } from '../../../core/features/control/audit-log.ts';
+import { contentOf } from '../../../core/features/control/document-kind.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { durationOf } from '../../../core/base/text/units.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { asksForLogs, type Caller, localCaller } from '../../base/api/caller.ts';
+import { changed, fieldsOf, optionalVersion, type Route } from '../../base/api/http-route.ts';
+import { createListChanges } from '../../base/api/list-changes.ts';
+import { documentRoutes, saveDocument } from '../../cluster/control/document-routes.ts';
+import { withHealth } from '../../query/promql/rule-errors.ts';
+import type { Alerts } from '../alerts.ts';
+import { route } from '../../base/api/route.ts';
 
 export function alertRoutes(alerts: Alerts, clock: Clock): Route[] {
   const { completeness } = alerts;

@@ -1,19 +1,19 @@
 // Answers the request for a drill (drill.ts): finds the host, the rule and the time that it means.
-import { NO_TIES, tiesOf } from '../../core/alerts/inhibitions/ties.ts';
-import { momentIn, nextMomentOf } from '../../core/alerts/on-call/wall-clock.ts';
-import { refuseUnclearZone } from '../../core/alerts/unclear-zones.ts';
-import { checkZone } from '../../core/alerts/weekly.ts';
-import { hostFinder } from '../../core/checks/owner.ts';
-import { didYouMean } from '../../core/did-you-mean.ts';
-import { invalidArgument } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { labelsOfHost } from '../../core/labels.ts';
-import { namesOfHost, OWN_HOSTS } from '../../core/own-hosts.ts';
-import { durationOf } from '../../core/units.ts';
-import { runWork } from '../../streams/run-work.ts';
-import type { Json } from '../api/table/json.ts';
-import { createFetchHosts } from '../queries/fetch-hosts.ts';
-import type { AlertContext } from './context.ts';
+import { NO_TIES, tiesOf } from '../../../core/alerts/inhibitions/ties.ts';
+import { momentIn, nextMomentOf } from '../../../core/alerts/on-call/wall-clock.ts';
+import { refuseUnclearZone } from '../../../core/alerts/send/unclear-zones.ts';
+import { checkZone } from '../../../core/alerts/send/weekly.ts';
+import { hostFinder } from '../../../core/features/checks/owner.ts';
+import { didYouMean } from '../../../core/base/text/did-you-mean.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { labelsOfHost } from '../../../core/data/model/labels.ts';
+import { namesOfHost, OWN_HOSTS } from '../../../core/data/model/own-hosts.ts';
+import { durationOf } from '../../../core/base/text/units.ts';
+import { runWork } from '../../../streams/run-work.ts';
+import type { Json } from '../../base/api/table/json.ts';
+import { createFetchHosts } from '../../query/queries/fetch-hosts.ts';
+import type { AlertContext } from '../context.ts';
 import { runDrill } from './drill.ts';
 
 function momentOfDrill({ at = 'now', zone = 'UTC' }: Json<'NewDrill'>, now: Millis): Millis {

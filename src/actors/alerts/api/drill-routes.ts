@@ -1,10 +1,10 @@
 // Puts the result of a drill into the terms of alertmanager.yml. It names the receivers of that file, as `amtool config routes test` does,
 // and not their integrations. A receiver without integrations is named, too.
-import { isMuted } from '../../core/alerts/alertmanager/route-tree.ts';
-import { type Routed, routesTo } from '../../core/alerts/alertmanager/routed.ts';
-import type { Selectable } from '../../core/alerts/selection.ts';
-import type { Json } from '../api/table/json.ts';
-import type { Receiver } from '../../core/alerts/receivers/receiver.ts';
+import { isMuted } from '../../../core/alerts/alertmanager/route-tree.ts';
+import { type Routed, routesTo } from '../../../core/alerts/alertmanager/routed.ts';
+import type { Selectable } from '../../../core/alerts/send/selection.ts';
+import type { Json } from '../../base/api/table/json.ts';
+import type { Receiver } from '../../../core/alerts/receivers/receiver.ts';
 
 type Drill = Omit<Json<'Drill'>, 'warnings'>;
 type Told = Drill['receivers'][number];

@@ -1,20 +1,20 @@
 // A drill says who would be told of an imagined alert, and when. It steps through time with the router and the dispatch of real alerts, on
 // a copy of the alert log. Nobody acknowledges the alert, and the alerts that are active now stay so.
-import { type AgreedAlert, alertId, alertKey, createAlertLog } from '../../core/alerts/alert-log.ts';
-import type { Routed } from '../../core/alerts/alertmanager/routed.ts';
-import { createDispatch, type Dispatch } from '../../core/alerts/dispatch.ts';
-import { type Imagined, imagineAlert } from '../../core/alerts/on-call/imagined-alert.ts';
-import { rostersOf } from '../../core/alerts/on-call/roster.ts';
-import { routeOf } from '../../core/alerts/routing.ts';
-import { selectionOf, windowOf } from '../../core/alerts/silence.ts';
-import { escalation, silence } from '../../core/alerts/stages.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { MINUTE_MS } from '../../core/units.ts';
-import type { Work } from '../../core/work.ts';
-import type { Json } from '../api/table/json.ts';
+import { type AgreedAlert, alertId, alertKey, createAlertLog } from '../../../core/alerts/alert-log.ts';
+import type { Routed } from '../../../core/alerts/alertmanager/routed.ts';
+import { createDispatch, type Dispatch } from '../../../core/alerts/send/dispatch.ts';
+import { type Imagined, imagineAlert } from '../../../core/alerts/on-call/imagined-alert.ts';
+import { rostersOf } from '../../../core/alerts/on-call/roster.ts';
+import { routeOf } from '../../../core/alerts/send/routing.ts';
+import { selectionOf, windowOf } from '../../../core/alerts/send/silence.ts';
+import { escalation, silence } from '../../../core/alerts/send/stages.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { MINUTE_MS } from '../../../core/base/text/units.ts';
+import type { Work } from '../../../core/base/work.ts';
+import type { Json } from '../../base/api/table/json.ts';
 import { withRoutes } from './drill-routes.ts';
-import { createRouter } from './routing-fields.ts';
+import { createRouter } from '../judge/routing-fields.ts';
 
 type Drill = Json<'Drill'>;
 type Told = Drill['receivers'][number];

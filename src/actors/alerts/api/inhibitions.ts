@@ -1,12 +1,12 @@
 // Lists, stores and deletes inhibitions.
-import { isFromInhibitRules } from '../../core/alerts/alertmanager/inhibit-rules.ts';
-import { BUILT_IN_ROWS } from '../../core/alerts/inhibitions/built-in.ts';
-import type { Inhibition } from '../../core/alerts/inhibitions/inhibition.ts';
-import { equalWarnings, selectorWarnings } from '../../core/alerts/selection-warnings.ts';
-import { ofCluster } from '../../core/alerts/selection.ts';
-import { NOT_CHECKED } from '../../core/alerts/warnings.ts';
-import type { Alerts } from './alerts.ts';
-import type { AlertContext } from './context.ts';
+import { isFromInhibitRules } from '../../../core/alerts/alertmanager/inhibit-rules.ts';
+import { BUILT_IN_ROWS } from '../../../core/alerts/inhibitions/built-in.ts';
+import type { Inhibition } from '../../../core/alerts/inhibitions/inhibition.ts';
+import { equalWarnings, selectorWarnings } from '../../../core/alerts/send/selection-warnings.ts';
+import { ofCluster } from '../../../core/alerts/send/selection.ts';
+import { NOT_CHECKED } from '../../../core/alerts/rules/warnings.ts';
+import type { Alerts } from '../alerts.ts';
+import type { AlertContext } from '../context.ts';
 
 /** No user's name can have a colon. */
 const BUILT_IN = Object.entries(BUILT_IN_ROWS).map(([name, { shown }]) => ({

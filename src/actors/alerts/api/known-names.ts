@@ -1,23 +1,23 @@
 // The names of metrics, hosts and labels, for warnings about rules. Reading them asks every shard, so lists of rules use a recent answer.
-import { BUILT_IN_METRICS } from '../../core/alerts/built-in.ts';
-import type { KnownNames } from '../../core/alerts/warnings.ts';
-import { cached } from '../../core/cached.ts';
-import { checkKind } from '../../core/checks/stored-check.ts';
-import { describeError } from '../../core/errors.ts';
-import type { SeriesDefinition } from '../../core/frame.ts';
-import type { Millis } from '../../core/ids.ts';
-import { joinLabels, labelsOfHost } from '../../core/labels.ts';
-import { NO_HOST, OWN_HOSTS, ownHostOf } from '../../core/own-hosts.ts';
-import { vedette } from '../../core/proto.ts';
-import { each } from '../../core/work.ts';
-import { createQueryQueue } from '../../streams/concurrency.ts';
-import { runWork } from '../../streams/run-work.ts';
-import { withTimeout } from '../../streams/with-timeout.ts';
-import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
-import { createFetchHosts } from '../queries/fetch-hosts.ts';
-import { toTimestamp } from '../queries/timestamps.ts';
-import type { ListPorts } from './host-list.ts';
-import type { ControlState } from '../../core/control/control-state.ts';
+import { BUILT_IN_METRICS } from '../../../core/alerts/rules/built-in.ts';
+import type { KnownNames } from '../../../core/alerts/rules/warnings.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { checkKind } from '../../../core/features/checks/stored-check.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import type { SeriesDefinition } from '../../../core/data/model/frame.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { joinLabels, labelsOfHost } from '../../../core/data/model/labels.ts';
+import { NO_HOST, OWN_HOSTS, ownHostOf } from '../../../core/data/model/own-hosts.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import { each } from '../../../core/base/work.ts';
+import { createQueryQueue } from '../../../streams/concurrency.ts';
+import { runWork } from '../../../streams/run-work.ts';
+import { withTimeout } from '../../../streams/time/with-timeout.ts';
+import { createProblemLog, LASTING_MS } from '../../../streams/problem-log.ts';
+import { createFetchHosts } from '../../query/queries/fetch-hosts.ts';
+import { toTimestamp } from '../../query/queries/timestamps.ts';
+import type { ListPorts } from '../read/host-list.ts';
+import type { ControlState } from '../../../core/features/control/control-state.ts';
 
 interface NamesPorts extends ListPorts {
   readonly state: ControlState;

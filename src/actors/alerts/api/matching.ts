@@ -1,7 +1,7 @@
 // Tells whoever saves a silence or a receiver which of the active alerts it selects.
-import { type AgreedAlert, alertId } from '../../core/alerts/alert-log.ts';
-import { limits } from '../../core/limits.ts';
-import type { Json } from '../api/table/json.ts';
+import { type AgreedAlert, alertId } from '../../../core/alerts/alert-log.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Json } from '../../base/api/table/json.ts';
 
 export function matching(
   alerts: readonly AgreedAlert[],

@@ -1,26 +1,26 @@
 // Lists, stores and deletes receivers.
-import { type AgreedAlert, hostOrSubject } from '../../core/alerts/alert-log.ts';
-import { audienceWarnings, shiftWarnings } from '../../core/alerts/on-call/changes.ts';
-import { type Receivers, rostersOf } from '../../core/alerts/on-call/roster.ts';
-import { standingOf } from '../../core/alerts/on-call/standing.ts';
-import { deletionWarnings, onCallWarnings, refuseCycle } from '../../core/alerts/on-call/warnings.ts';
-import { isRotation, parseReceiver } from '../../core/alerts/receiver.ts';
-import { isRoutedTo } from '../../core/alerts/routing.ts';
-import { selectorWarnings } from '../../core/alerts/selection-warnings.ts';
-import { foreignNameWarnings, hostWarnings, NOT_CHECKED, USE_MATCHERS } from '../../core/alerts/warnings.ts';
-import { kindOf } from '../../core/alerts/receivers/all.ts';
-import { warningsAboutReceiver } from '../../core/alerts/receiver-fields.ts';
-import { didYouMean } from '../../core/did-you-mean.ts';
-import { foreignHint } from '../../core/foreign-patterns.ts';
-import { instanceName } from '../../core/instances.ts';
-import { matchNames } from '../../core/names.ts';
-import { shownName } from '../../core/own-hosts.ts';
-import type { Entry } from '../control/document-store.ts';
-import type { Alerts, ReceiverAnswer } from './alerts.ts';
-import type { AlertContext } from './context.ts';
-import { getsAlerts } from './documents.ts';
+import { type AgreedAlert, hostOrSubject } from '../../../core/alerts/alert-log.ts';
+import { audienceWarnings, shiftWarnings } from '../../../core/alerts/on-call/changes.ts';
+import { type Receivers, rostersOf } from '../../../core/alerts/on-call/roster.ts';
+import { standingOf } from '../../../core/alerts/on-call/standing.ts';
+import { deletionWarnings, onCallWarnings, refuseCycle } from '../../../core/alerts/on-call/warnings.ts';
+import { isRotation, parseReceiver } from '../../../core/alerts/receivers/parse-receiver.ts';
+import { isRoutedTo } from '../../../core/alerts/send/routing.ts';
+import { selectorWarnings } from '../../../core/alerts/send/selection-warnings.ts';
+import { foreignNameWarnings, hostWarnings, NOT_CHECKED, USE_MATCHERS } from '../../../core/alerts/rules/warnings.ts';
+import { kindOf } from '../../../core/alerts/receivers/all.ts';
+import { warningsAboutReceiver } from '../../../core/alerts/receivers/receiver-fields.ts';
+import { didYouMean } from '../../../core/base/text/did-you-mean.ts';
+import { foreignHint } from '../../../core/base/text/foreign-patterns.ts';
+import { instanceName } from '../../../core/base/instances.ts';
+import { matchNames } from '../../../core/data/model/names.ts';
+import { shownName } from '../../../core/data/model/own-hosts.ts';
+import type { Entry } from '../../cluster/control/document-store.ts';
+import type { Alerts, ReceiverAnswer } from '../alerts.ts';
+import type { AlertContext } from '../context.ts';
+import { getsAlerts } from '../documents.ts';
 import { matching } from './matching.ts';
-import type { Receiver } from '../../core/alerts/receivers/receiver.ts';
+import type { Receiver } from '../../../core/alerts/receivers/receiver.ts';
 
 const NO_ROUTES = 'it gets no alerts, because the cluster has no routes: apply alertmanager.yml again';
 

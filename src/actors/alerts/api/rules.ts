@@ -1,17 +1,17 @@
 // Lists, stores, tests and deletes alert rules.
-import { builtInRules, isBuiltInMetric } from '../../core/alerts/built-in.ts';
-import { builtInWords } from '../../core/alerts/built-in-words.ts';
-import { type Rule, ruleJson } from '../../core/alerts/rule.ts';
-import { writtenRule } from '../../core/alerts/stored-rule.ts';
-import { type KnownNames, NOT_CHECKED, receiverWarnings, ruleWarnings } from '../../core/alerts/warnings.ts';
-import { VedetteError } from '../../core/errors.ts';
-import { isObject } from '../../core/is-object.ts';
-import { matchSeries } from '../../core/names.ts';
-import { inStoredSpelling } from '../../core/other-spelling.ts';
-import type { Alerts, RuleAnswer } from './alerts.ts';
-import { blindWarnings } from './blind-rules.ts';
-import type { AlertContext } from './context.ts';
-import { queryWarnings } from './promql-values.ts';
+import { builtInRules, isBuiltInMetric } from '../../../core/alerts/rules/built-in.ts';
+import { builtInWords } from '../../../core/alerts/rules/built-in-words.ts';
+import { type Rule, ruleJson } from '../../../core/alerts/rules/rule.ts';
+import { writtenRule } from '../../../core/alerts/rules/stored-rule.ts';
+import { type KnownNames, NOT_CHECKED, receiverWarnings, ruleWarnings } from '../../../core/alerts/rules/warnings.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import { isObject } from '../../../core/base/is-object.ts';
+import { matchSeries } from '../../../core/data/model/names.ts';
+import { inStoredSpelling } from '../../../core/data/model/other-spelling.ts';
+import type { Alerts, RuleAnswer } from '../alerts.ts';
+import { blindWarnings } from '../read/blind-rules.ts';
+import type { AlertContext } from '../context.ts';
+import { queryWarnings } from '../read/promql-values.ts';
 import { createRuleTester } from './test-rule.ts';
 
 function answerOf(rule: Rule, version: number, warnings: readonly string[]): RuleAnswer {

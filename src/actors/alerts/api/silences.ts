@@ -1,17 +1,17 @@
 // Lists, stores and deletes silences. The leader of the control group deletes those that are over.
-import { hostOrSubject } from '../../core/alerts/alert-log.ts';
-import { builtInAlerts } from '../../core/alerts/built-in.ts';
-import { silenceKind } from '../../core/alerts/kinds.ts';
-import { selectorWarnings } from '../../core/alerts/selection-warnings.ts';
-import { isInEffect, selectionOf, type Silence, windowOf } from '../../core/alerts/silence.ts';
-import { zoneWarnings } from '../../core/alerts/unclear-zones.ts';
-import { namesakeWarnings, NOT_CHECKED, silenceWarnings } from '../../core/alerts/warnings.ts';
-import type { Millis } from '../../core/ids.ts';
-import { timeRange } from '../../streams/clock.ts';
-import { repeat } from '../../streams/repeat.ts';
-import type { Entry } from '../control/document-store.ts';
-import type { Alerts, SilenceAnswer } from './alerts.ts';
-import type { AlertContext } from './context.ts';
+import { hostOrSubject } from '../../../core/alerts/alert-log.ts';
+import { builtInAlerts } from '../../../core/alerts/rules/built-in.ts';
+import { silenceKind } from '../../../core/alerts/kinds.ts';
+import { selectorWarnings } from '../../../core/alerts/send/selection-warnings.ts';
+import { isInEffect, selectionOf, type Silence, windowOf } from '../../../core/alerts/send/silence.ts';
+import { zoneWarnings } from '../../../core/alerts/send/unclear-zones.ts';
+import { namesakeWarnings, NOT_CHECKED, silenceWarnings } from '../../../core/alerts/rules/warnings.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { timeRange } from '../../../streams/time/clock.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
+import type { Entry } from '../../cluster/control/document-store.ts';
+import type { Alerts, SilenceAnswer } from '../alerts.ts';
+import type { AlertContext } from '../context.ts';
 import { matching } from './matching.ts';
 
 const CLEAN_EVERY_MS: Millis = 10_000;

@@ -1,19 +1,19 @@
 // Sends a receiver a message that says it is a test. That of a rotation goes to the receiver on duty.
-import { receiverKind } from '../../core/alerts/kinds.ts';
-import { ABOUT_CLUSTER, type NotifiedAlert } from '../../core/alerts/notification.ts';
-import { rostersOf } from '../../core/alerts/on-call/roster.ts';
-import { refuseCycle } from '../../core/alerts/on-call/warnings.ts';
-import { receiverSecrets } from '../../core/alerts/receiver-secrets.ts';
-import { maskedUrl } from '../../core/alerts/receiver.ts';
-import { DEFAULT_SEVERITY } from '../../core/alerts/rule.ts';
-import { parseDocument } from '../../core/control/document-kind.ts';
-import { unavailable, VedetteError } from '../../core/errors.ts';
-import { finish } from '../../core/work.ts';
-import { missingDocument } from '../control/document-store.ts';
-import type { ReceiverDraft } from './alerts.ts';
-import type { AlertContext } from './context.ts';
-import { getsAlerts } from './documents.ts';
-import type { Receiver } from '../../core/alerts/receivers/receiver.ts';
+import { receiverKind } from '../../../core/alerts/kinds.ts';
+import { ABOUT_CLUSTER, type NotifiedAlert } from '../../../core/alerts/messages/notification.ts';
+import { rostersOf } from '../../../core/alerts/on-call/roster.ts';
+import { refuseCycle } from '../../../core/alerts/on-call/warnings.ts';
+import { receiverSecrets } from '../../../core/alerts/receivers/receiver-secrets.ts';
+import { maskedUrl } from '../../../core/alerts/receivers/parse-receiver.ts';
+import { DEFAULT_SEVERITY } from '../../../core/alerts/rules/rule.ts';
+import { parseDocument } from '../../../core/features/control/document-kind.ts';
+import { unavailable, VedetteError } from '../../../core/base/errors.ts';
+import { finish } from '../../../core/base/work.ts';
+import { missingDocument } from '../../cluster/control/document-store.ts';
+import type { ReceiverDraft } from '../alerts.ts';
+import type { AlertContext } from '../context.ts';
+import { getsAlerts } from '../documents.ts';
+import type { Receiver } from '../../../core/alerts/receivers/receiver.ts';
 
 /** The same rules as in saving decide which stored secrets a draft gets. With the version 0, it is new, and gets none. */
 function parseDraft(

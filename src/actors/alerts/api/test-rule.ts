@@ -1,33 +1,33 @@
 // Tests a rule: gives the samples of the past the verdicts and the statechart of a running rule, and returns when it would have fired.
 // It does not search for evidence (evidence.ts), so a gap in the samples of a query counts as a recovery.
-import { keyOf } from '../../core/alerts/findings.ts';
-import { worseOf } from '../../core/alerts/level.ts';
-import type { Rule } from '../../core/alerts/rule.ts';
-import { TREND_STEPS, valueAhead } from '../../core/alerts/trend.ts';
-import { pendingMs, verdictOf } from '../../core/alerts/verdict.ts';
-import { cached } from '../../core/cached.ts';
-import { VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { QueryValue } from '../../core/promql/evaluate.ts';
-import { type Labels, labelUnits, presentSteps } from '../../core/promql/samples.ts';
-import { isMissingData } from '../../core/promql/warnings.ts';
-import type { vedette } from '../../core/proto.ts';
-import { durationText } from '../../core/units.ts';
-import { sorted, type Work } from '../../core/work.ts';
-import { alertMachine, phaseOf } from '../../machines/alert.ts';
-import { createQueryQueue } from '../../streams/concurrency.ts';
-import { runWork, withDeadline } from '../../streams/run-work.ts';
-import { createStepper } from '../../streams/stepper.ts';
-import type { RuleTest } from './alerts.ts';
-import { placeOf, resultSeries } from './promql-values.ts';
-import { ownerOf, type Range, ruleSamples } from './rule-samples.ts';
-import { relatedTo } from './series-values.ts';
-import type { TrackPorts } from './source-tracks.ts';
+import { keyOf } from '../../../core/alerts/judge/findings.ts';
+import { worseOf } from '../../../core/alerts/judge/level.ts';
+import type { Rule } from '../../../core/alerts/rules/rule.ts';
+import { TREND_STEPS, valueAhead } from '../../../core/alerts/judge/trend.ts';
+import { pendingMs, verdictOf } from '../../../core/alerts/judge/verdict.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { QueryValue } from '../../../core/data/promql/evaluate.ts';
+import { type Labels, labelUnits, presentSteps } from '../../../core/data/promql/samples.ts';
+import { isMissingData } from '../../../core/data/promql/warnings.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import { durationText } from '../../../core/base/text/units.ts';
+import { sorted, type Work } from '../../../core/base/work.ts';
+import { alertMachine, phaseOf } from '../../../machines/alert.ts';
+import { createQueryQueue } from '../../../streams/concurrency.ts';
+import { runWork, withDeadline } from '../../../streams/run-work.ts';
+import { createStepper } from '../../../streams/charts/stepper.ts';
+import type { RuleTest } from '../alerts.ts';
+import { placeOf, resultSeries } from '../read/promql-values.ts';
+import { ownerOf, type Range, ruleSamples } from '../read/rule-samples.ts';
+import { relatedTo } from '../read/series-values.ts';
+import type { TrackPorts } from '../read/source-tracks.ts';
 
 const STEPS_MAX = 1_440;
 
-/** The units of work (core/work.ts) for one step of the statechart. */
+/** The units of work (core/base/work.ts) for one step of the statechart. */
 const STEP_UNITS = 500;
 
 type Outcome = Omit<RuleTest, 'warnings'>;

@@ -1,19 +1,19 @@
-// Finds out what has changed on the host of each alert that has just fired, and records it with the alert (core/alerts/explanation.ts).
+// Finds out what has changed on the host of each alert that has just fired, and records it with the alert (core/alerts/causes/explanation.ts).
 //
 // Invariant: an alert is recorded and sent without it. The work fits into the time for which a message waits for more alerts anyway, and
 // the notifier adds at most `waitMs`.
-import { type AgreedAlert, alertId, explanationToProto } from '../../core/alerts/alert-log.ts';
-import { explanationOf, isExplainable, questionAbout, withChange, withWaits } from '../../core/alerts/explanation.ts';
-import { changeSourcesOf, concernedHost, recentChangeText } from '../../core/alerts/recent-change.ts';
-import type { Rule } from '../../core/alerts/rule.ts';
-import { cached } from '../../core/cached.ts';
-import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import type { vedette } from '../../core/proto.ts';
-import type { FoundWaits } from '../../core/waits/waited.ts';
-import { repeat } from '../../streams/repeat.ts';
-import { withDeadline } from '../../streams/run-work.ts';
-import type { AlertContext } from './context.ts';
+import { type AgreedAlert, alertId, explanationToProto } from '../../../core/alerts/alert-log.ts';
+import { explanationOf, isExplainable, questionAbout, withChange, withWaits } from '../../../core/alerts/causes/explanation.ts';
+import { changeSourcesOf, concernedHost, recentChangeText } from '../../../core/alerts/causes/recent-change.ts';
+import type { Rule } from '../../../core/alerts/rules/rule.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { describeError, unavailable, VedetteError } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import type { FoundWaits } from '../../../core/host/waits/waited.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
+import { withDeadline } from '../../../streams/run-work.ts';
+import type { AlertContext } from '../context.ts';
 import type { Waits } from './waits.ts';
 
 export interface Explainer {

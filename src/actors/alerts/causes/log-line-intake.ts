@@ -1,17 +1,17 @@
-// Takes the journal's lines from agents, and has the control group store them (core/log-lines/excerpts.ts).
+// Takes the journal's lines from agents, and has the control group store them (core/alerts/causes/excerpts.ts).
 //
 // Invariant: the changes of a broker wait in one queue, with those that record alerts. So only a few calls may be in it, and none waits.
-import type { ControlState } from '../../core/control/control-state.ts';
-import type { Feature } from '../../core/control/features.ts';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { type Millis, parseHostId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { lastLines, NEW_FAILURES, plainText } from '../../core/log-lines/lines.ts';
-import type { vedette } from '../../core/proto.ts';
-import { createSpareRoom, withSpare } from '../../core/spare-room.ts';
-import { hostCheck } from '../access/tokens.ts';
-import type { MonitorService } from '../api/monitor-service.ts';
-import type { AlertContext } from './context.ts';
+import type { ControlState } from '../../../core/features/control/control-state.ts';
+import type { Feature } from '../../../core/features/control/features.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { type Millis, parseHostId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { lastLines, NEW_FAILURES, plainText } from '../../../core/host/log-lines/lines.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import { createSpareRoom, withSpare } from '../../../core/data/cluster/spare-room.ts';
+import { hostCheck } from '../../cluster/access/tokens.ts';
+import type { MonitorService } from '../../base/api/monitor-service.ts';
+import type { AlertContext } from '../context.ts';
 
 export interface LogLineIntakePorts extends Pick<AlertContext, 'change' | 'caughtUp' | 'tokenHosts' | 'clock'> {
   readonly state: Pick<ControlState, 'excerpts'>;

@@ -1,17 +1,17 @@
 // Gives alerts their ties and prospects (core/alerts/inhibitions), from what only the leader knows: the hosts, and the votes about checks.
-import type { AgreedAlert, Ties } from '../../core/alerts/alert-log.ts';
-import type { Dispatch } from '../../core/alerts/dispatch.ts';
-import { indexProspects, type Outlook, type Prospects, prospectsOf } from '../../core/alerts/inhibitions/prospects.ts';
-import { NO_TIES, type Surroundings, tiesOf } from '../../core/alerts/inhibitions/ties.ts';
-import type { Traffic } from '../../core/alerts/inhibitions/traffic.ts';
-import type { Selectable } from '../../core/alerts/selection.ts';
-import type { Timed } from '../../core/alerts/stand-ins.ts';
-import { cached } from '../../core/cached.ts';
-import { type FindHost, hostFinder } from '../../core/checks/owner.ts';
-import type { Verdict } from '../../core/checks/vote.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { AlertContext } from './context.ts';
+import type { AgreedAlert, Ties } from '../../../core/alerts/alert-log.ts';
+import type { Dispatch } from '../../../core/alerts/send/dispatch.ts';
+import { indexProspects, type Outlook, type Prospects, prospectsOf } from '../../../core/alerts/inhibitions/prospects.ts';
+import { NO_TIES, type Surroundings, tiesOf } from '../../../core/alerts/inhibitions/ties.ts';
+import type { Traffic } from '../../../core/alerts/inhibitions/traffic.ts';
+import type { Selectable } from '../../../core/alerts/send/selection.ts';
+import type { Timed } from '../../../core/alerts/send/stand-ins.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { type FindHost, hostFinder } from '../../../core/features/checks/owner.ts';
+import type { Verdict } from '../../../core/features/checks/vote.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { AlertContext } from '../context.ts';
 
 /** Holds for one dispatch. */
 export interface AlertTies {

@@ -1,11 +1,11 @@
 // Keeps the leader's copy of the fleet's traffic (core/alerts/inhibitions/traffic.ts). Without it, an outage only makes more messages.
-import { type Traffic, TRAFFIC_QUERY, trafficOf } from '../../core/alerts/inhibitions/traffic.ts';
-import { describeError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { poll, type Polling } from '../../streams/poll.ts';
-import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
-import type { AlertContext } from './context.ts';
+import { type Traffic, TRAFFIC_QUERY, trafficOf } from '../../../core/alerts/inhibitions/traffic.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { poll, type Polling } from '../../../streams/time/poll.ts';
+import { createProblemLog, LASTING_MS } from '../../../streams/problem-log.ts';
+import type { AlertContext } from '../context.ts';
 
 const { everyMs, perHostMs } = limits.alerts.inhibitions.traffic;
 

@@ -1,24 +1,24 @@
-// Follows the waits that agents report with --connections, from the program or the URL of an alert to their end. The rules are in core/waits.
-import type { AgreedAlert } from '../../core/alerts/alert-log.ts';
-import { checkLagMs } from '../../core/alerts/inhibitions/ties.ts';
-import type { Rule } from '../../core/alerts/rule.ts';
-import { rangeOf } from '../../core/alerts/parsed-query.ts';
-import { cached } from '../../core/cached.ts';
-import type { Check } from '../../core/checks/check.ts';
-import { endpointOf, hostFinder, ownerOf } from '../../core/checks/owner.ts';
-import { describeError, VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { hostIdFrom, instanceName } from '../../core/instances.ts';
-import { findLabel } from '../../core/labels.ts';
-import { limits } from '../../core/limits.ts';
-import { CONTAINER_NAME, PROGRAM_NAME, UNIT_NAME } from '../../core/programs/program.ts';
-import { stepsBetween } from '../../core/promql/samples.ts';
-import { type Fleet, followCheck, type Following, followProgram, type Hop, serverAt } from '../../core/waits/follow.ts';
-import { type HostWaits, hostWaitsOf, waitsQuery } from '../../core/waits/host-waits.ts';
-import { describeChain } from '../../core/waits/sentence.ts';
-import type { FoundWaits } from '../../core/waits/waited.ts';
-import type { PromqlRange } from '../promql/promql.ts';
-import type { AlertContext } from './context.ts';
+// Follows the waits that agents report with --connections, from the program or the URL of an alert to their end. The rules are in core/host/waits.
+import type { AgreedAlert } from '../../../core/alerts/alert-log.ts';
+import { checkLagMs } from '../../../core/alerts/inhibitions/ties.ts';
+import type { Rule } from '../../../core/alerts/rules/rule.ts';
+import { rangeOf } from '../../../core/alerts/rules/parsed-query.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { Check } from '../../../core/features/checks/check.ts';
+import { endpointOf, hostFinder, ownerOf } from '../../../core/features/checks/owner.ts';
+import { describeError, VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { hostIdFrom, instanceName } from '../../../core/base/instances.ts';
+import { findLabel } from '../../../core/data/model/labels.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { CONTAINER_NAME, PROGRAM_NAME, UNIT_NAME } from '../../../core/data/model/program.ts';
+import { stepsBetween } from '../../../core/data/promql/samples.ts';
+import { type Fleet, followCheck, type Following, followProgram, type Hop, serverAt } from '../../../core/host/waits/follow.ts';
+import { type HostWaits, hostWaitsOf, waitsQuery } from '../../../core/host/waits/host-waits.ts';
+import { describeChain } from '../../../core/host/waits/sentence.ts';
+import type { FoundWaits } from '../../../core/host/waits/waited.ts';
+import type { PromqlRange } from '../../query/promql/promql.ts';
+import type { AlertContext } from '../context.ts';
 
 export interface Waits {
   /** False if `find` would find nothing, whatever the agents report. It may be true for an alert without a host. */

@@ -1,19 +1,19 @@
-// Evaluates a rule once: collects what core/alerts/verdict.ts needs to know, and sends the verdicts to the statecharts of the alerts.
-import { alertKey, hostOrSubject } from '../../core/alerts/alert-log.ts';
-import { type Finding, findingsOf } from '../../core/alerts/findings.ts';
-import { levelOf } from '../../core/alerts/level.ts';
-import type { Rule } from '../../core/alerts/rule.ts';
-import { verdictOf } from '../../core/alerts/verdict.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Work } from '../../core/work.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { runWork } from '../../streams/run-work.ts';
+// Evaluates a rule once: collects what core/alerts/judge/verdict.ts needs to know, and sends the verdicts to the statecharts of the alerts.
+import { alertKey, hostOrSubject } from '../../../core/alerts/alert-log.ts';
+import { type Finding, findingsOf } from '../../../core/alerts/judge/findings.ts';
+import { levelOf } from '../../../core/alerts/judge/level.ts';
+import type { Rule } from '../../../core/alerts/rules/rule.ts';
+import { verdictOf } from '../../../core/alerts/judge/verdict.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Work } from '../../../core/base/work.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { runWork } from '../../../streams/run-work.ts';
 import { type Claim, type Evidence, newSearch } from './evidence.ts';
 import type { Excuses } from './excuses.ts';
-import type { Readings } from './readings.ts';
+import type { Readings } from '../read/readings.ts';
 import { sendVerdict, standingOf, updateAlert, type WatchedAlert } from './watched-alert.ts';
-import type { Reading } from './reading.ts';
+import type { Reading } from '../read/reading.ts';
 
 export interface ApplyPorts {
   readonly readings: Pick<Readings, 'read'>;
@@ -30,7 +30,7 @@ export interface ApplyPorts {
   readonly intervalOf: (rule: Rule) => Millis;
 }
 
-/** The units of work (core/work.ts) for the text of an alert and a step of its statechart. */
+/** The units of work (core/base/work.ts) for the text of an alert and a step of its statechart. */
 export const ALERT_UNITS = 3_000;
 
 interface Pass {

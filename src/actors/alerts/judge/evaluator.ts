@@ -9,32 +9,32 @@
 // Invariants
 //   1. The recorded state decides. Notifications follow from it (notifier.ts), never from a statechart.
 //   2. A new leader continues every alert where it was recorded.
-//   3. Each evaluation gives each alert of its rule one verdict (core/alerts/verdict.ts).
+//   3. Each evaluation gives each alert of its rule one verdict (core/alerts/judge/verdict.ts).
 //   4. Only time that the rounds have seen counts toward `for`. While an alert waits, each round records until when that is, for a new leader.
 
-import { type Alert, alertKey, type AgreedAlert, isFromPrometheus } from '../../core/alerts/alert-log.ts';
-import { isBuiltInMetric, RULE_FAILING_METRIC } from '../../core/alerts/built-in.ts';
-import { hostOf } from '../../core/alerts/findings.ts';
-import type { Rule } from '../../core/alerts/rule.ts';
-import { createSchedule } from '../../core/alerts/schedule.ts';
-import { cached } from '../../core/cached.ts';
-import { VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { sameLabels } from '../../core/names.ts';
-import { createSpareRoom, withSpare } from '../../core/spare-room.ts';
-import { each } from '../../core/work.ts';
-import type { AlertPhase } from '../../machines/alert.ts';
-import { during } from '../../streams/activity.ts';
-import { forEachConcurrently } from '../../streams/concurrency.ts';
-import { unlessBusy } from '../../streams/poll.ts';
-import { runWork } from '../../streams/run-work.ts';
-import { createRuleRunner, type RuleRuns } from '../promql/rule-runs.ts';
+import { type Alert, alertKey, type AgreedAlert, isFromPrometheus } from '../../../core/alerts/alert-log.ts';
+import { isBuiltInMetric, RULE_FAILING_METRIC } from '../../../core/alerts/rules/built-in.ts';
+import { hostOf } from '../../../core/alerts/judge/findings.ts';
+import type { Rule } from '../../../core/alerts/rules/rule.ts';
+import { createSchedule } from '../../../core/alerts/judge/schedule.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { sameLabels } from '../../../core/data/model/names.ts';
+import { createSpareRoom, withSpare } from '../../../core/data/cluster/spare-room.ts';
+import { each } from '../../../core/base/work.ts';
+import type { AlertPhase } from '../../../machines/alert.ts';
+import { during } from '../../../streams/activity.ts';
+import { forEachConcurrently } from '../../../streams/concurrency.ts';
+import { unlessBusy } from '../../../streams/time/poll.ts';
+import { runWork } from '../../../streams/run-work.ts';
+import { createRuleRunner, type RuleRuns } from '../../query/promql/rule-runs.ts';
 import { ALERT_UNITS, type ApplyPorts, applyRule } from './apply-reading.ts';
-import type { AlertContext } from './context.ts';
+import type { AlertContext } from '../context.ts';
 import { tellsOfOverload } from './excuses.ts';
 import { createQueryTurns } from './query-turns.ts';
-import type { Readings } from './readings.ts';
+import type { Readings } from '../read/readings.ts';
 import { startRounds } from './rounds.ts';
 import { isRoutedAlike, type Router } from './routing-fields.ts';
 import type { WatchedAlert, WatchPorts } from './watched-alert.ts';

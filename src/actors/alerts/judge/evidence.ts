@@ -11,7 +11,7 @@
 //   2. A source that keeps having gaps puts off the end only for a limited time.
 //   3. The answers follow from stored samples, so a new leader gives the same ones. If these are gone, it asks the list of hosts.
 //   4. A new agent has not yet found all problems that last. Only a value that it measures at once ends an earlier alert.
-import type { Alert } from '../../core/alerts/alert-log.ts';
+import type { Alert } from '../../../core/alerts/alert-log.ts';
 import {
   type Coverage,
   coverageOf,
@@ -22,22 +22,22 @@ import {
   unheardMs,
   unwitnessedMs,
   witnessOf,
-} from '../../core/alerts/coverage.ts';
-import { callsTime, exactValue, exprOf, firesOnMissingRows } from '../../core/alerts/parsed-query.ts';
-import type { Rule } from '../../core/alerts/rule.ts';
-import { inputsOf, lagOf, recordersAmong, type RuleInput } from '../../core/alerts/rule-inputs.ts';
-import { cached, remembered } from '../../core/cached.ts';
-import { describeError, VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { hostIdFrom, instanceName } from '../../core/instances.ts';
-import { limits } from '../../core/limits.ts';
-import { LOOKBACK_MS } from '../../core/promql/evaluate.ts';
-import { labelKey, type Labels } from '../../core/promql/samples.ts';
-import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
-import type { AlertContext } from './context.ts';
+} from '../../../core/alerts/judge/coverage.ts';
+import { callsTime, exactValue, exprOf, firesOnMissingRows } from '../../../core/alerts/rules/parsed-query.ts';
+import type { Rule } from '../../../core/alerts/rules/rule.ts';
+import { inputsOf, lagOf, recordersAmong, type RuleInput } from '../../../core/alerts/rules/rule-inputs.ts';
+import { cached, remembered } from '../../../core/base/cached.ts';
+import { describeError, VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { hostIdFrom, instanceName } from '../../../core/base/instances.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { LOOKBACK_MS } from '../../../core/data/promql/evaluate.ts';
+import { labelKey, type Labels } from '../../../core/data/promql/samples.ts';
+import { createProblemLog, LASTING_MS } from '../../../streams/problem-log.ts';
+import type { AlertContext } from '../context.ts';
 import { needsWatching, newAgentsOf } from './new-agents.ts';
-import { createSourceStates, guessSources, type SourceStates } from './source-states.ts';
-import { type Grouped, type Scope, type Source, type SourcePorts, sourcesOf, tracksOf } from './source-tracks.ts';
+import { createSourceStates, guessSources, type SourceStates } from '../read/source-states.ts';
+import { type Grouped, type Scope, type Source, type SourcePorts, sourcesOf, tracksOf } from '../read/source-tracks.ts';
 
 /** What has been found out about the sources of one alert. It is replaced whenever the rule sees the problem. */
 export interface SourceSearch {

@@ -4,13 +4,13 @@
 //   1. An overload is one alert. The built-in rules for its symptoms wait until it has left their windows.
 //   2. A rule that fires on missing rows waits until the rows that the brokers delayed have arrived. If the trouble lasts, it stops waiting
 //      after a while, unless most brokers are so overloaded that they lose their agents.
-import { OVERLOAD_METRIC } from '../../core/alerts/built-in.ts';
-import { firesOnMissingRows } from '../../core/alerts/parsed-query.ts';
-import type { Rule } from '../../core/alerts/rule.ts';
-import { remembered } from '../../core/cached.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { AlertContext } from './context.ts';
+import { OVERLOAD_METRIC } from '../../../core/alerts/rules/built-in.ts';
+import { firesOnMissingRows } from '../../../core/alerts/rules/parsed-query.ts';
+import type { Rule } from '../../../core/alerts/rules/rule.ts';
+import { remembered } from '../../../core/base/cached.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { AlertContext } from '../context.ts';
 
 export interface Excuses {
   /** Call this whenever a round is due, also while the last one still runs. A slow round would otherwise look like a time without a leader. */

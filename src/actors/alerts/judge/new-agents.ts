@@ -1,13 +1,13 @@
 // Finds the agents that have just started, and the rules whose problems such an agent may not have found again (evidence.ts).
-import { builtInRules } from '../../core/alerts/built-in.ts';
-import { metricsInQuery } from '../../core/alerts/parsed-query.ts';
-import { parseRule, type Rule } from '../../core/alerts/rule.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { parseSelector, splitSelectors } from '../../core/names.ts';
-import { lastRange, narrowed, ruleSamples } from './rule-samples.ts';
-import { lastPoint } from './series-values.ts';
-import type { SourcePorts } from './source-tracks.ts';
+import { builtInRules } from '../../../core/alerts/rules/built-in.ts';
+import { metricsInQuery } from '../../../core/alerts/rules/parsed-query.ts';
+import { parseRule, type Rule } from '../../../core/alerts/rules/rule.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { parseSelector, splitSelectors } from '../../../core/data/model/names.ts';
+import { lastRange, narrowed, ruleSamples } from '../read/rule-samples.ts';
+import { lastPoint } from '../read/series-values.ts';
+import type { SourcePorts } from '../read/source-tracks.ts';
 
 const { newAgentMs } = limits.alerts;
 const UPTIME = parseRule('uptime', { metric: 'vedette.agent.uptime', fn: 'last', threshold: 0 });

@@ -3,10 +3,10 @@
 // Invariants
 //   1. Passes never overlap, and a round of the evaluator waits for its pass only briefly. A later round records the other results.
 //   2. While the work of a broker waits, few rules run at a time, and a slow pass is followed by a rest.
-import type { Rule } from '../../core/alerts/rule.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
+import type { Rule } from '../../../core/alerts/rules/rule.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
 
 export interface QueryTurns {
   /** False during a pass and its rest. */

@@ -1,9 +1,9 @@
 // The timer of the evaluator. If it is very late, the process has stood still, as in a suspended machine, and has observed nothing.
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { repeat } from '../../streams/repeat.ts';
-import { createProcessPauses } from '../peers/process-pauses.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
+import { createProcessPauses } from '../../cluster/peers/process-pauses.ts';
 
 const { everyMs, rowsLateMs } = limits.alerts;
 

@@ -1,12 +1,12 @@
 // The fields of an alert's record that say where it goes. The evaluator records them with the state of the alert.
-import type { AgreedAlert, Alert, Ties } from '../../core/alerts/alert-log.ts';
-import type { Dispatch } from '../../core/alerts/dispatch.ts';
-import { isPartOfRoot } from '../../core/alerts/inhibitions/audience.ts';
-import { NO_TIES } from '../../core/alerts/inhibitions/ties.ts';
-import type { Labels, Selectable } from '../../core/alerts/selection.ts';
-import { waitsUntil } from '../../core/alerts/stand-ins.ts';
-import { sameLabels } from '../../core/names.ts';
-import type { AlertTies } from './surroundings.ts';
+import type { AgreedAlert, Alert, Ties } from '../../../core/alerts/alert-log.ts';
+import type { Dispatch } from '../../../core/alerts/send/dispatch.ts';
+import { isPartOfRoot } from '../../../core/alerts/inhibitions/audience.ts';
+import { NO_TIES } from '../../../core/alerts/inhibitions/ties.ts';
+import type { Labels, Selectable } from '../../../core/alerts/send/selection.ts';
+import { waitsUntil } from '../../../core/alerts/send/stand-ins.ts';
+import { sameLabels } from '../../../core/data/model/names.ts';
+import type { AlertTies } from '../causes/surroundings.ts';
 
 type Watched = Omit<Selectable, 'hostLabels'> & Pick<Alert, 'beganMs' | 'sinceMs' | 'firedMs' | 'textNow'>;
 type RoutingFields = Pick<

@@ -1,23 +1,23 @@
 // One alert at the broker that evaluates the rules: its statechart, and the facts that are recorded with its state.
-import { type AgreedAlert, type Alert, isFromPrometheus } from '../../core/alerts/alert-log.ts';
-import { type Description, describe } from '../../core/alerts/describe.ts';
-import { createFailingSeries, type FailingSeries } from '../../core/alerts/failing-series.ts';
-import type { Finding, SeriesValue } from '../../core/alerts/findings.ts';
-import { levelOf } from '../../core/alerts/level.ts';
-import { DEFAULT_SEVERITY, type Rule } from '../../core/alerts/rule.ts';
-import { hasReason } from '../../core/alerts/text.ts';
-import type { Standing, Verdict } from '../../core/alerts/verdict.ts';
-import type { Millis } from '../../core/ids.ts';
-import { joinLabels, type Labels, SEPARATOR } from '../../core/labels.ts';
-import { limits } from '../../core/limits.ts';
-import { sameLabels, VERBATIM } from '../../core/names.ts';
-import type { AlertContext } from './context.ts';
+import { type AgreedAlert, type Alert, isFromPrometheus } from '../../../core/alerts/alert-log.ts';
+import { type Description, describe } from '../../../core/alerts/judge/describe.ts';
+import { createFailingSeries, type FailingSeries } from '../../../core/alerts/judge/failing-series.ts';
+import type { Finding, SeriesValue } from '../../../core/alerts/judge/findings.ts';
+import { levelOf } from '../../../core/alerts/judge/level.ts';
+import { DEFAULT_SEVERITY, type Rule } from '../../../core/alerts/rules/rule.ts';
+import { hasReason } from '../../../core/alerts/rules/text.ts';
+import type { Standing, Verdict } from '../../../core/alerts/judge/verdict.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { joinLabels, type Labels, SEPARATOR } from '../../../core/data/model/labels.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { sameLabels, VERBATIM } from '../../../core/data/model/names.ts';
+import type { AlertContext } from '../context.ts';
 import { newSearch, type SourceSearch } from './evidence.ts';
-import { type AlertEvent, alertMachine, type AlertPhase, type AlertSnapshot, phaseOf } from '../../machines/alert.ts';
-import { type EvidenceEvent, evidenceMachine, type EvidenceSnapshot } from '../../machines/alert-evidence.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { runMachine, type Running } from '../../streams/run-machine.ts';
-import type { Reading } from './reading.ts';
+import { type AlertEvent, alertMachine, type AlertPhase, type AlertSnapshot, phaseOf } from '../../../machines/alert.ts';
+import { type EvidenceEvent, evidenceMachine, type EvidenceSnapshot } from '../../../machines/alert-evidence.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { runMachine, type Running } from '../../../streams/charts/run-machine.ts';
+import type { Reading } from '../read/reading.ts';
 
 type Facts = Description &
   Pick<Alert, 'rule' | 'subject' | 'beganMs' | 'sinceMs' | 'firedMs' | 'value' | 'seriesLabels' | 'textNow'>;

@@ -1,16 +1,16 @@
 // Finds the users' rules that cannot fire, because a metric that they need has no series: for `rule-blind`, and for a warning when one is saved.
-import { isAbsentByDesign } from '../../core/alerts/blindness/by-design.ts';
-import { type Alternatives, type Need, needsOf } from '../../core/alerts/blindness/needs.ts';
-import { recordersAmong } from '../../core/alerts/rule-inputs.ts';
-import type { Rule } from '../../core/alerts/rule.ts';
-import { cached } from '../../core/cached.ts';
-import { describeError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { nodeMetricsHint } from '../../core/prometheus/node-series.ts';
-import { unlessBusy } from '../../streams/poll.ts';
-import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
-import type { AlertContext } from './context.ts';
+import { isAbsentByDesign } from '../../../core/alerts/rules/blindness/by-design.ts';
+import { type Alternatives, type Need, needsOf } from '../../../core/alerts/rules/blindness/needs.ts';
+import { recordersAmong } from '../../../core/alerts/rules/rule-inputs.ts';
+import type { Rule } from '../../../core/alerts/rules/rule.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { nodeMetricsHint } from '../../../core/data/prometheus/node-series.ts';
+import { unlessBusy } from '../../../streams/time/poll.ts';
+import { createProblemLog, LASTING_MS } from '../../../streams/problem-log.ts';
+import type { AlertContext } from '../context.ts';
 import { followMetric, type Presence, seriesOfNeed } from './lost-metric.ts';
 import { type SourcePorts, sourcesOf, type TrackPorts } from './source-tracks.ts';
 import type { Reading } from './reading.ts';

@@ -1,19 +1,19 @@
-// The metrics about hosts, brokers, receivers, rules, checks and the cluster that the leader computes for alert rules (core/alerts/built-in.ts).
-import type { BuiltInMetric } from '../../core/alerts/built-in.ts';
-import { matters } from '../../core/alerts/level.ts';
-import type { Rule } from '../../core/alerts/rule.ts';
-import type { ControlState } from '../../core/control/control-state.ts';
-import type { BrokerId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { OWN_HOSTS } from '../../core/own-hosts.ts';
-import { vedette } from '../../core/proto.ts';
-import type { CallOptions, MonitorClient } from '../api/monitor-client.ts';
-import type { RuleRuns } from '../promql/rule-runs.ts';
-import type { HostAnswer } from '../queries/fetch-hosts.ts';
-import { toTimestamp } from '../queries/timestamps.ts';
+// The metrics about hosts, brokers, receivers, rules, checks and the cluster that the leader computes for alert rules (core/alerts/rules/built-in.ts).
+import type { BuiltInMetric } from '../../../core/alerts/rules/built-in.ts';
+import { matters } from '../../../core/alerts/judge/level.ts';
+import type { Rule } from '../../../core/alerts/rules/rule.ts';
+import type { ControlState } from '../../../core/features/control/control-state.ts';
+import type { BrokerId, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { OWN_HOSTS } from '../../../core/data/model/own-hosts.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import type { CallOptions, MonitorClient } from '../../base/api/monitor-client.ts';
+import type { RuleRuns } from '../../query/promql/rule-runs.ts';
+import type { HostAnswer } from '../../query/queries/fetch-hosts.ts';
+import { toTimestamp } from '../../query/queries/timestamps.ts';
 import { createBlindReading } from './blind-rules.ts';
 import { certificateReading, downReading, notRunReading, slowReading } from './check-readings.ts';
-import type { AlertContext, ClusterTrouble } from './context.ts';
+import type { AlertContext, ClusterTrouble } from '../context.ts';
 import { followerErrors, type FollowerPorts } from './follower-errors.ts';
 import type { HostList } from './host-list.ts';
 import { problemReading } from './problem-reading.ts';

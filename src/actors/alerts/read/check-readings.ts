@@ -1,12 +1,12 @@
 // The verdicts about checks, as values for alert rules. Without a value, the alert of a check stays as it is.
-import { levelOf } from '../../core/alerts/level.ts';
-import type { Rule } from '../../core/alerts/rule.ts';
-import { leftMs } from '../../core/checks/renewal.ts';
-import { type CheckState, expiryText, type Verdict } from '../../core/checks/vote.ts';
-import type { Millis } from '../../core/ids.ts';
-import { matchLabels } from '../../core/labels.ts';
-import { matchNames } from '../../core/names.ts';
-import { DAY_MS } from '../../core/units.ts';
+import { levelOf } from '../../../core/alerts/judge/level.ts';
+import type { Rule } from '../../../core/alerts/rules/rule.ts';
+import { leftMs } from '../../../core/features/checks/renewal.ts';
+import { type CheckState, expiryText, type Verdict } from '../../../core/features/checks/vote.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { matchLabels } from '../../../core/data/model/labels.ts';
+import { matchNames } from '../../../core/data/model/names.ts';
+import { DAY_MS } from '../../../core/base/text/units.ts';
 import { problemReading } from './problem-reading.ts';
 import type { Reading } from './reading.ts';
 

@@ -3,16 +3,16 @@
 // Invariants
 //   1. A series is left out only while it has breached its rule since before the upgrade. Once it has worked, its next failure is news.
 //   2. Each leader asks the history for that. A history that cannot tell exempts nothing, and an alert that has fired goes on.
-import { alertKey } from '../../core/alerts/alert-log.ts';
-import type { SeriesValue } from '../../core/alerts/findings.ts';
-import { levelOf, worseOf } from '../../core/alerts/level.ts';
-import { valueQuery } from '../../core/alerts/rule-query.ts';
-import type { Rule } from '../../core/alerts/rule.ts';
-import { VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { isMissingData } from '../../core/promql/warnings.ts';
-import type { AlertContext } from './context.ts';
+import { alertKey } from '../../../core/alerts/alert-log.ts';
+import type { SeriesValue } from '../../../core/alerts/judge/findings.ts';
+import { levelOf, worseOf } from '../../../core/alerts/judge/level.ts';
+import { valueQuery } from '../../../core/alerts/rules/rule-query.ts';
+import type { Rule } from '../../../core/alerts/rules/rule.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { isMissingData } from '../../../core/data/promql/warnings.ts';
+import type { AlertContext } from '../context.ts';
 import { placeOf, resultSeries } from './promql-values.ts';
 import type { Reading } from './reading.ts';
 

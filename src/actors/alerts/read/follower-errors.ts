@@ -1,7 +1,7 @@
 // What `rule-failing` says about the PrometheusRules of a cluster. Their rules may be missing or out of date, so no evaluation fails.
-import { FOLLOWER_HOST, objectBehind } from '../../core/kubernetes/rule-source.ts';
+import { FOLLOWER_HOST, objectBehind } from '../../../core/host/kubernetes/rule-source.ts';
 import type { BlindPorts } from './blind-rules.ts';
-import type { AlertContext } from './context.ts';
+import type { AlertContext } from '../context.ts';
 
 export type FollowerPorts = BlindPorts & Pick<AlertContext, 'followerProblems'>;
 

@@ -1,12 +1,12 @@
 // The hosts, as they were at the start of a round of the rules. Targets that Prometheus has removed count as deleted, and so do nodes that have left
 // their cluster.
-import { describeError, unavailable } from '../../core/errors.ts';
-import { isLeaving, LEAVING_LABEL } from '../../core/kubernetes/leaving.ts';
-import { limits } from '../../core/limits.ts';
-import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
-import { createFetchHosts, type HostAnswer } from '../queries/fetch-hosts.ts';
-import type { QueryPool } from '../api/query-client.ts';
-import type { Clock } from '../../streams/clock.ts';
+import { describeError, unavailable } from '../../../core/base/errors.ts';
+import { isLeaving, LEAVING_LABEL } from '../../../core/host/kubernetes/leaving.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { createProblemLog, LASTING_MS } from '../../../streams/problem-log.ts';
+import { createFetchHosts, type HostAnswer } from '../../query/queries/fetch-hosts.ts';
+import type { QueryPool } from '../../base/api/query-client.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
 
 type Hosts = ReadonlyMap<string, HostAnswer>;
 

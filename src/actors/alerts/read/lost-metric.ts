@@ -1,13 +1,13 @@
 // Follows one metric that users' rules need, and finds out whether it is gone while its sources report.
 //
 // Invariant: the answers follow from the samples of the last hour, so a new leader gives the same ones within that time.
-import { type Origin, originBy, type Past } from '../../core/alerts/blindness/by-design.ts';
-import type { Need } from '../../core/alerts/blindness/needs.ts';
-import { GAP_INTERVALS, rhythmOf, type Track, witnessOf } from '../../core/alerts/coverage.ts';
-import type { Rule } from '../../core/alerts/rule.ts';
-import type { Millis } from '../../core/ids.ts';
-import { hostIdFrom } from '../../core/instances.ts';
-import { limits } from '../../core/limits.ts';
+import { type Origin, originBy, type Past } from '../../../core/alerts/rules/blindness/by-design.ts';
+import type { Need } from '../../../core/alerts/rules/blindness/needs.ts';
+import { GAP_INTERVALS, rhythmOf, type Track, witnessOf } from '../../../core/alerts/judge/coverage.ts';
+import type { Rule } from '../../../core/alerts/rules/rule.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { hostIdFrom } from '../../../core/base/instances.ts';
+import { limits } from '../../../core/base/limits.ts';
 import { createSourceStates } from './source-states.ts';
 import {
   type Grouped,

@@ -1,21 +1,21 @@
 // Finds out which services and problems the cluster has, so that the built-in rules about the others cost nothing.
-import { SIGNS } from '../../../gen/services/signs.ts';
-import { builtInRules } from '../../core/alerts/built-in.ts';
-import { metricsInQuery } from '../../core/alerts/parsed-query.ts';
-import type { Rule } from '../../core/alerts/rule.ts';
-import { remembered } from '../../core/cached.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { parseSelector, splitSelectors } from '../../core/names.ts';
-import { fromPromqlLabels } from '../../core/prometheus/series.ts';
-import { LOOKBACK_MS } from '../../core/promql/evaluate.ts';
-import { vedette } from '../../core/proto.ts';
-import { SERVICES } from '../../core/services/catalog.ts';
-import type { ServiceFacts } from '../../core/services/tables.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { QueryPool } from '../api/query-client.ts';
-import { toTimestamp } from '../queries/timestamps.ts';
-import type { AlertContext } from './context.ts';
+import { SIGNS } from '../../../../gen/services/signs.ts';
+import { builtInRules } from '../../../core/alerts/rules/built-in.ts';
+import { metricsInQuery } from '../../../core/alerts/rules/parsed-query.ts';
+import type { Rule } from '../../../core/alerts/rules/rule.ts';
+import { remembered } from '../../../core/base/cached.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { parseSelector, splitSelectors } from '../../../core/data/model/names.ts';
+import { fromPromqlLabels } from '../../../core/data/prometheus/series.ts';
+import { LOOKBACK_MS } from '../../../core/data/promql/evaluate.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import { SERVICES } from '../../../core/host/services/catalog.ts';
+import type { ServiceFacts } from '../../../core/host/services/tables.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { QueryPool } from '../../base/api/query-client.ts';
+import { toTimestamp } from '../../query/queries/timestamps.ts';
+import type { AlertContext } from '../context.ts';
 
 type PresencePorts = Pick<AlertContext, 'pool' | 'clock' | 'rules'>;
 type Rules = ReadonlyMap<string, Rule>;

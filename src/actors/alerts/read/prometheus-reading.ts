@@ -2,20 +2,20 @@
 //
 // A template may have queries of its own. Filling in cannot wait for an answer, so it stops at an unknown query, and starts again with the
 // answer. Answers are kept as long as the recorded annotations, unless a new series appears.
-import { type SeriesValue, shortKey } from '../../core/alerts/findings.ts';
-import type { PrometheusFields } from '../../core/alerts/prometheus-fields.ts';
-import { fillIn, isSetByRule, usesExternalLabels } from '../../core/alerts/prometheus-templates.ts';
-import type { Rule } from '../../core/alerts/rule.ts';
-import { SHARD_MISSING } from '../../core/alerts/verdict.ts';
-import { cached } from '../../core/cached.ts';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { labelKey, type Labels, labelUnits } from '../../core/promql/samples.ts';
-import { sampleOf, templateError, type Value } from '../../core/templates/values.ts';
-import { mapped, type Work } from '../../core/work.ts';
-import { runWork } from '../../streams/run-work.ts';
-import type { AlertContext } from './context.ts';
+import { type SeriesValue, shortKey } from '../../../core/alerts/judge/findings.ts';
+import type { PrometheusFields } from '../../../core/alerts/rules/prometheus-fields.ts';
+import { fillIn, isSetByRule, usesExternalLabels } from '../../../core/alerts/rules/prometheus-templates.ts';
+import type { Rule } from '../../../core/alerts/rules/rule.ts';
+import { SHARD_MISSING } from '../../../core/alerts/judge/verdict.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { labelKey, type Labels, labelUnits } from '../../../core/data/promql/samples.ts';
+import { sampleOf, templateError, type Value } from '../../../core/features/templates/values.ts';
+import { mapped, type Work } from '../../../core/base/work.ts';
+import { runWork } from '../../../streams/run-work.ts';
+import type { AlertContext } from '../context.ts';
 import { placeOf, seriesAt } from './promql-values.ts';
 import type { Reading } from './reading.ts';
 

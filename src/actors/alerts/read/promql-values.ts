@@ -1,18 +1,18 @@
 // Values for rules that are PromQL queries. A subject is usually a host. If it has several series, its value is that of the worst one.
-import { keyOf, type SeriesValue } from '../../core/alerts/findings.ts';
-import { worseOf } from '../../core/alerts/level.ts';
-import { notVector, type Rule } from '../../core/alerts/rule.ts';
-import { cached } from '../../core/cached.ts';
-import { describeError, invalidArgument } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { hostIdFrom } from '../../core/instances.ts';
-import { sortedLabels } from '../../core/names.ts';
-import type { QueryValue } from '../../core/promql/evaluate.ts';
-import { type Labels, labelUnits, type StepSeries } from '../../core/promql/samples.ts';
-import { estimatesIn, isMissingData } from '../../core/promql/warnings.ts';
-import type { Work } from '../../core/work.ts';
-import { checkAnswerValues } from '../promql/encode-result.ts';
-import type { Promql, PromqlAnswer } from '../promql/promql.ts';
+import { keyOf, type SeriesValue } from '../../../core/alerts/judge/findings.ts';
+import { worseOf } from '../../../core/alerts/judge/level.ts';
+import { notVector, type Rule } from '../../../core/alerts/rules/rule.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { describeError, invalidArgument } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { hostIdFrom } from '../../../core/base/instances.ts';
+import { sortedLabels } from '../../../core/data/model/names.ts';
+import type { QueryValue } from '../../../core/data/promql/evaluate.ts';
+import { type Labels, labelUnits, type StepSeries } from '../../../core/data/promql/samples.ts';
+import { estimatesIn, isMissingData } from '../../../core/data/promql/warnings.ts';
+import type { Work } from '../../../core/base/work.ts';
+import { checkAnswerValues } from '../../query/promql/encode-result.ts';
+import type { Promql, PromqlAnswer } from '../../query/promql/promql.ts';
 
 export type RuleQueries = Pick<Promql, 'query'>;
 

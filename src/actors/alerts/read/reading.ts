@@ -1,8 +1,8 @@
 // What a rule has read in one round. readings.ts says where it comes from.
-import type { SeriesValue } from '../../core/alerts/findings.ts';
-import type { Observation } from '../../core/alerts/verdict.ts';
-import type { Check } from '../../core/checks/check.ts';
-import type { Labels } from '../../core/labels.ts';
+import type { SeriesValue } from '../../../core/alerts/judge/findings.ts';
+import type { Observation } from '../../../core/alerts/judge/verdict.ts';
+import type { Check } from '../../../core/features/checks/check.ts';
+import type { Labels } from '../../../core/data/model/labels.ts';
 
 export interface Reading {
   /** The value of each subject. A subject is what an alert is about: a host, a broker, a receiver, a set of labels, or `cluster`. */

@@ -1,18 +1,18 @@
 // The input of alert rules: samples of the hosts, results of queries, and metrics that the brokers compute (built-in-reading.ts). A reading
 // also says whether a missing value means that a problem is over, or only that rows are late.
-import { isBuiltInMetric } from '../../core/alerts/built-in.ts';
-import { levelOf, worseOf } from '../../core/alerts/level.ts';
-import type { Rule } from '../../core/alerts/rule.ts';
-import { TREND_STEPS, valueAhead } from '../../core/alerts/trend.ts';
-import { SHARD_MISSING } from '../../core/alerts/verdict.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { isOwnHost, matchHosts, ownHostOf, shownName } from '../../core/own-hosts.ts';
-import type { vedette } from '../../core/proto.ts';
-import { each } from '../../core/work.ts';
-import { runWork } from '../../streams/run-work.ts';
+import { isBuiltInMetric } from '../../../core/alerts/rules/built-in.ts';
+import { levelOf, worseOf } from '../../../core/alerts/judge/level.ts';
+import type { Rule } from '../../../core/alerts/rules/rule.ts';
+import { TREND_STEPS, valueAhead } from '../../../core/alerts/judge/trend.ts';
+import { SHARD_MISSING } from '../../../core/alerts/judge/verdict.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { isOwnHost, matchHosts, ownHostOf, shownName } from '../../../core/data/model/own-hosts.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import { each } from '../../../core/base/work.ts';
+import { runWork } from '../../../streams/run-work.ts';
 import { type BuiltInPorts, createBuiltInReading } from './built-in-reading.ts';
-import type { AlertContext } from './context.ts';
+import type { AlertContext } from '../context.ts';
 import { type EarlierPorts, skipEarlierTroubles } from './earlier-troubles.ts';
 import { createHostList, type HostList } from './host-list.ts';
 import { createPrometheusReading } from './prometheus-reading.ts';

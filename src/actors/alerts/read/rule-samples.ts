@@ -1,16 +1,16 @@
-import { NAMED_BY } from '../../core/alerts/host-rules.ts';
-import type { Rule } from '../../core/alerts/rule.ts';
-import type { Screen } from '../../core/compute/screen.ts';
-import { VedetteError } from '../../core/errors.ts';
-import { DERIVED_FROM } from '../../core/host-figures/derived.ts';
-import { withoutDoubles } from '../../core/host-figures/requests.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { matchSeries, splitSelectors } from '../../core/names.ts';
-import { vedette } from '../../core/proto.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { QueryPool } from '../api/query-client.ts';
-import { toTimestamp } from '../queries/timestamps.ts';
+import { NAMED_BY } from '../../../core/alerts/rules/host-rules.ts';
+import type { Rule } from '../../../core/alerts/rules/rule.ts';
+import type { Screen } from '../../../core/data/compute/screen.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import { DERIVED_FROM } from '../../../core/data/host-figures/derived.ts';
+import { withoutDoubles } from '../../../core/data/host-figures/requests.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { matchSeries, splitSelectors } from '../../../core/data/model/names.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { QueryPool } from '../../base/api/query-client.ts';
+import { toTimestamp } from '../../query/queries/timestamps.ts';
 
 export interface Range {
   readonly startMs: Millis;

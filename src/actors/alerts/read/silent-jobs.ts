@@ -1,16 +1,16 @@
 // Finds the jobs from which no samples arrive any more, and makes the reading of `job-silent` from them.
 //
 // A job is silent as a whole, and then has its plain name; or for one of several senders, and then has its `sentJobName`.
-import type { AlertLog } from '../../core/alerts/alert-log.ts';
-import { shortKey } from '../../core/alerts/findings.ts';
-import { FIRST_JOBS, SENT_JOBS, sentJobsOf } from '../../core/alerts/stand-ins.ts';
-import { cached } from '../../core/cached.ts';
-import { type HostJob, jobName, sentJobName } from '../../core/host-jobs.ts';
-import type { Millis } from '../../core/ids.ts';
-import { type Labels, labelsOfHost, SEPARATOR, splitValues } from '../../core/labels.ts';
-import { limits } from '../../core/limits.ts';
-import { shortList } from '../../core/units.ts';
-import type { HostAnswer } from '../queries/fetch-hosts.ts';
+import type { AlertLog } from '../../../core/alerts/alert-log.ts';
+import { shortKey } from '../../../core/alerts/judge/findings.ts';
+import { FIRST_JOBS, SENT_JOBS, sentJobsOf } from '../../../core/alerts/send/stand-ins.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { type HostJob, jobName, sentJobName } from '../../../core/data/model/host-jobs.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { type Labels, labelsOfHost, SEPARATOR, splitValues } from '../../../core/data/model/labels.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { shortList } from '../../../core/base/text/units.ts';
+import type { HostAnswer } from '../../query/queries/fetch-hosts.ts';
 import type { Reading } from './reading.ts';
 
 interface Member extends HostJob {

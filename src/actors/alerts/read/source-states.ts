@@ -1,14 +1,14 @@
 // Finds out what has become of sources whose series are missing (evidence.ts). Each query runs at most once, and only if it is needed.
-import type { Alert } from '../../core/alerts/alert-log.ts';
-import type { Track } from '../../core/alerts/coverage.ts';
-import { cached } from '../../core/cached.ts';
-import { jobName } from '../../core/host-jobs.ts';
-import type { Millis } from '../../core/ids.ts';
-import { hostIdFrom, instanceName } from '../../core/instances.ts';
-import { limits } from '../../core/limits.ts';
-import { LOOKBACK_MS } from '../../core/promql/evaluate.ts';
-import type { Labels } from '../../core/promql/samples.ts';
-import type { HostAnswer } from '../queries/fetch-hosts.ts';
+import type { Alert } from '../../../core/alerts/alert-log.ts';
+import type { Track } from '../../../core/alerts/judge/coverage.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { jobName } from '../../../core/data/model/host-jobs.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { hostIdFrom, instanceName } from '../../../core/base/instances.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { LOOKBACK_MS } from '../../../core/data/promql/evaluate.ts';
+import type { Labels } from '../../../core/data/promql/samples.ts';
+import type { HostAnswer } from '../../query/queries/fetch-hosts.ts';
 import type { HostList } from './host-list.ts';
 import { goingOn, hasAgent, isReporting } from './silent-jobs.ts';
 import { failedAt, jobTracksOf, type Scope, type Source, type SourcePorts, upTracksOf } from './source-tracks.ts';

@@ -1,19 +1,19 @@
-// Asks when the sources of a rule have reported (core/alerts/coverage.ts). A source is a job of an instance, or one of its servers.
-import { builtInRules } from '../../core/alerts/built-in.ts';
-import type { Track } from '../../core/alerts/coverage.ts';
-import type { Rule } from '../../core/alerts/rule.ts';
-import type { RuleInput } from '../../core/alerts/rule-inputs.ts';
-import { cached } from '../../core/cached.ts';
-import type { Millis } from '../../core/ids.ts';
-import { hostIdFrom, instanceName, NO_HOST } from '../../core/instances.ts';
-import { limits } from '../../core/limits.ts';
-import { matchHosts } from '../../core/own-hosts.ts';
-import { LOOKBACK_MS } from '../../core/promql/evaluate.ts';
-import { labelKey, type Labels, type StepSeries } from '../../core/promql/samples.ts';
-import type { Matcher } from '../../core/promql/syntax.ts';
-import { mapped } from '../../core/work.ts';
-import { runWork } from '../../streams/run-work.ts';
-import type { AlertContext } from './context.ts';
+// Asks when the sources of a rule have reported (core/alerts/judge/coverage.ts). A source is a job of an instance, or one of its servers.
+import { builtInRules } from '../../../core/alerts/rules/built-in.ts';
+import type { Track } from '../../../core/alerts/judge/coverage.ts';
+import type { Rule } from '../../../core/alerts/rules/rule.ts';
+import type { RuleInput } from '../../../core/alerts/rules/rule-inputs.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { hostIdFrom, instanceName, NO_HOST } from '../../../core/base/instances.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { matchHosts } from '../../../core/data/model/own-hosts.ts';
+import { LOOKBACK_MS } from '../../../core/data/promql/evaluate.ts';
+import { labelKey, type Labels, type StepSeries } from '../../../core/data/promql/samples.ts';
+import type { Matcher } from '../../../core/data/promql/syntax.ts';
+import { mapped } from '../../../core/base/work.ts';
+import { runWork } from '../../../streams/run-work.ts';
+import type { AlertContext } from '../context.ts';
 import { resultSeries, seriesAt } from './promql-values.ts';
 import { ruleSamples, samplesBySeries } from './rule-samples.ts';
 

@@ -2,14 +2,14 @@
 // every rule. It still evaluates all rules itself.
 //
 // Invariant: only a quick and complete answer of another broker counts. So a broker in trouble delays a rule by one attempt at most.
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { withTimeout } from '../../streams/with-timeout.ts';
-import type { MonitorClient } from '../api/monitor-client.ts';
-import type { MonitorService } from '../api/monitor-service.ts';
-import { toTimestamp } from '../queries/timestamps.ts';
-import type { Directory } from '../shard/directory.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { withTimeout } from '../../../streams/time/with-timeout.ts';
+import type { MonitorClient } from '../../base/api/monitor-client.ts';
+import type { MonitorService } from '../../base/api/monitor-service.ts';
+import { toTimestamp } from '../../query/queries/timestamps.ts';
+import type { Directory } from '../../cluster/shard/directory.ts';
 
 type Aggregate = MonitorService['aggregate'];
 

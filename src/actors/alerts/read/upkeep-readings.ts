@@ -1,8 +1,8 @@
-// The state of dashboards and backups, and the last outage of all brokers, as values for alert rules (core/upkeep/rules.ts).
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { backupProblem, isAnswering, outageText } from '../../core/upkeep/reports.ts';
-import type { UpkeepState } from '../upkeep/upkeep.ts';
+// The state of dashboards and backups, and the last outage of all brokers, as values for alert rules (core/features/upkeep/rules.ts).
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { backupProblem, isAnswering, outageText } from '../../../core/features/upkeep/reports.ts';
+import type { UpkeepState } from '../../features/upkeep/upkeep.ts';
 import { problemReading } from './problem-reading.ts';
 import type { Reading } from './reading.ts';
 

@@ -1,5 +1,5 @@
 // Two threads of a broker can send `no-writes`. They give it one id, and each leaves out the receivers that the other has reached.
-import type { Millis } from '../../core/ids.ts';
+import type { Millis } from '../../../core/base/ids.ts';
 
 export interface FiredAlarm {
   readonly firedMs: Millis;

@@ -1,11 +1,11 @@
 // The `external_labels` of the agents' prometheus.yml. As in Prometheus, stored series do not have them: templates get them as
-// `$externalLabels`, and Alertmanager as labels of the alerts. The agents report them as series (core/scrape-targets/config-series.ts).
-import { cached } from '../../core/cached.ts';
-import type { Millis } from '../../core/ids.ts';
-import { sameLabels } from '../../core/names.ts';
-import { CONFIG_ERROR, EXTERNAL_LABEL } from '../../core/scrape-targets/config-series.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { type RuleQueries, seriesAt } from './promql-values.ts';
+// `$externalLabels`, and Alertmanager as labels of the alerts. The agents report them as series (core/host/scrape-targets/config-series.ts).
+import { cached } from '../../../core/base/cached.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { sameLabels } from '../../../core/data/model/names.ts';
+import { CONFIG_ERROR, EXTERNAL_LABEL } from '../../../core/host/scrape-targets/config-series.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { type RuleQueries, seriesAt } from '../read/promql-values.ts';
 
 type Labels = Readonly<Record<string, string>>;
 /** Never rejects. */

@@ -1,16 +1,16 @@
-// Resolves the incidents that a former key of PagerDuty has opened (core/alerts/former-keys.ts).
+// Resolves the incidents that a former key of PagerDuty has opened (core/alerts/receivers/former-keys.ts).
 //
 // Invariants
 //   1. An incident is resolved only after the receiver's new address has answered for its alert.
 //   2. A former key that fails keeps no message waiting. Only this process remembers to try it again.
-import { targetOf } from '../../core/alerts/former-keys.ts';
-import type { NotifiedAlert } from '../../core/alerts/notification.ts';
-import { maskedUrl } from '../../core/alerts/receiver.ts';
-import { cached } from '../../core/cached.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { AlertContext } from './context.ts';
-import type { Receiver } from '../../core/alerts/receivers/receiver.ts';
+import { targetOf } from '../../../core/alerts/receivers/former-keys.ts';
+import type { NotifiedAlert } from '../../../core/alerts/messages/notification.ts';
+import { maskedUrl } from '../../../core/alerts/receivers/parse-receiver.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { AlertContext } from '../context.ts';
+import type { Receiver } from '../../../core/alerts/receivers/receiver.ts';
 
 export interface FormerIncidents {
   /** @param alerts those that the receiver has got. Resolves after the first attempt. */

@@ -1,9 +1,9 @@
 // Gives alerts their external labels (external-labels.ts) on the way to an Alertmanager, or to an integration of its file.
-import { isFromPrometheus } from '../../core/alerts/alert-log.ts';
-import { kindOf } from '../../core/alerts/receivers/all.ts';
-import type { Labels } from '../../core/alerts/selection.ts';
+import { isFromPrometheus } from '../../../core/alerts/alert-log.ts';
+import { kindOf } from '../../../core/alerts/receivers/all.ts';
+import type { Labels } from '../../../core/alerts/send/selection.ts';
 import type { SendAlerts } from './sender.ts';
-import type { Receiver } from '../../core/alerts/receivers/receiver.ts';
+import type { Receiver } from '../../../core/alerts/receivers/receiver.ts';
 
 export const wantsExternalLabels = (receiver: Receiver): boolean =>
   kindOf(receiver).managesAlerts === true || receiver.alertmanager !== undefined;

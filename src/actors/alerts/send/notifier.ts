@@ -1,4 +1,4 @@
-// Sends the messages that are due (core/alerts/dispatch.ts), and records them after they have arrived. Each receiver has its own outbox
+// Sends the messages that are due (core/alerts/send/dispatch.ts), and records them after they have arrived. Each receiver has its own outbox
 // (machines/outbox.ts), so a slow one delays no other. Receivers differ only in their timing: see `plan`.
 //
 // Invariants
@@ -8,8 +8,8 @@
 //   3. A message that is refused for good keeps no other one waiting. Its alerts are sent again when somebody changes the receiver,
 //      or after the `retryMs` of its batch.
 //   4. A heartbeat means that alerts work. So it leaves only after the control group has recorded a change.
-import type { AgreedAlert } from '../../core/alerts/alert-log.ts';
-import { groupBatches } from '../../core/alerts/alertmanager/groups.ts';
+import type { AgreedAlert } from '../../../core/alerts/alert-log.ts';
+import { groupBatches } from '../../../core/alerts/alertmanager/groups.ts';
 import {
   type Addressee,
   type Batch,
@@ -17,27 +17,27 @@ import {
   type Receipt,
   recordsOf,
   withCauses,
-} from '../../core/alerts/batch.ts';
-import { deliveryOf, type Dispatch, type Due } from '../../core/alerts/dispatch.ts';
-import { gather, type Gathering, isGathered, isRaising } from '../../core/alerts/gathering.ts';
-import type { NotifiedAlert } from '../../core/alerts/notification.ts';
-import { maskedUrl } from '../../core/alerts/receiver.ts';
-import { kindOf } from '../../core/alerts/receivers/all.ts';
-import { cached } from '../../core/cached.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { type Excerpts, isAboutFailure } from '../../core/log-lines/excerpts.ts';
-import { type OutboxEffect, type OutboxEvent, outboxMachine } from '../../machines/outbox.ts';
-import { during } from '../../streams/activity.ts';
-import { backoffDelay } from '../../streams/backoff.ts';
-import { timeRange } from '../../streams/clock.ts';
-import { repeat } from '../../streams/repeat.ts';
-import { runMachine, type Untimed } from '../../streams/run-machine.ts';
-import type { HostAnswer } from '../queries/fetch-hosts.ts';
-import type { AlertContext } from './context.ts';
+} from '../../../core/alerts/send/batch.ts';
+import { deliveryOf, type Dispatch, type Due } from '../../../core/alerts/send/dispatch.ts';
+import { gather, type Gathering, isGathered, isRaising } from '../../../core/alerts/send/gathering.ts';
+import type { NotifiedAlert } from '../../../core/alerts/messages/notification.ts';
+import { maskedUrl } from '../../../core/alerts/receivers/parse-receiver.ts';
+import { kindOf } from '../../../core/alerts/receivers/all.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { type Excerpts, isAboutFailure } from '../../../core/alerts/causes/excerpts.ts';
+import { type OutboxEffect, type OutboxEvent, outboxMachine } from '../../../machines/outbox.ts';
+import { during } from '../../../streams/activity.ts';
+import { backoffDelay } from '../../../streams/time/backoff.ts';
+import { timeRange } from '../../../streams/time/clock.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
+import { runMachine, type Untimed } from '../../../streams/charts/run-machine.ts';
+import type { HostAnswer } from '../../query/queries/fetch-hosts.ts';
+import type { AlertContext } from '../context.ts';
 import { createFormerIncidents, type FormerIncidents, type FormerIncidentsPorts } from './former-incidents.ts';
 import type { Outcome } from './sender.ts';
-import type { Receiver } from '../../core/alerts/receivers/receiver.ts';
+import type { Receiver } from '../../../core/alerts/receivers/receiver.ts';
 
 export interface NotifierPorts
   extends FormerIncidentsPorts,

@@ -2,13 +2,13 @@
 //
 // Invariant: receivers get either this alarm or the recorded alert. Brokers that cannot hear each other send one alarm each.
 // For three minutes, the alert also stands for `no-quorum` and `no-writes`, if the overload explains them.
-import { type AgreedAlert, alertKey } from '../../core/alerts/alert-log.ts';
-import { OVERLOAD_RULE } from '../../core/alerts/broker-rules.ts';
-import { builtInRules, OVERLOAD_METRIC } from '../../core/alerts/built-in.ts';
-import { levelOf } from '../../core/alerts/level.ts';
-import { DEFAULT_SEVERITY, type Rule } from '../../core/alerts/rule.ts';
-import { limits } from '../../core/limits.ts';
-import type { AlertContext } from './context.ts';
+import { type AgreedAlert, alertKey } from '../../../core/alerts/alert-log.ts';
+import { OVERLOAD_RULE } from '../../../core/alerts/rules/broker-rules.ts';
+import { builtInRules, OVERLOAD_METRIC } from '../../../core/alerts/rules/built-in.ts';
+import { levelOf } from '../../../core/alerts/judge/level.ts';
+import { DEFAULT_SEVERITY, type Rule } from '../../../core/alerts/rules/rule.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { AlertContext } from '../context.ts';
 import { createUnrecordedAlarm } from './unrecorded-alarm.ts';
 
 export interface OverloadAlarm {

@@ -1,6 +1,6 @@
-import type { Failure } from '../../core/alerts/messages/answers.ts';
-import type { Receiver } from '../../core/alerts/receivers/receiver.ts';
-import type { Payload } from '../../core/alerts/receivers/kind.ts';
+import type { Failure } from '../../../core/alerts/messages/answers.ts';
+import type { Receiver } from '../../../core/alerts/receivers/receiver.ts';
+import type { Payload } from '../../../core/alerts/receivers/kind.ts';
 
 /**
  * Sends one message. If it does not arrive, rejects with `NotSent`, whose reason never contains a secret of the receiver. Any other error

@@ -6,18 +6,18 @@
 //   2. When the caller tries again, the requests and the recipients that succeeded are not repeated. Only this process remembers them.
 //   3. No request is made while the service has asked to wait.
 //   4. Log lines never cost an alert its message, and never get into a reason, which viewers can read.
-import { takesTemplates } from '../../core/alerts/alertmanager/integration.ts';
-import type { Failure } from '../../core/alerts/messages/answers.ts';
-import { payloadOf } from '../../core/alerts/messages/payloads.ts';
-import { type NotifiedAlert, oldestFirst } from '../../core/alerts/notification.ts';
-import { kindOf } from '../../core/alerts/receivers/all.ts';
-import { cached } from '../../core/cached.ts';
-import { describeError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
+import { takesTemplates } from '../../../core/alerts/alertmanager/integration.ts';
+import type { Failure } from '../../../core/alerts/messages/answers.ts';
+import { payloadOf } from '../../../core/alerts/messages/payloads.ts';
+import { type NotifiedAlert, oldestFirst } from '../../../core/alerts/messages/notification.ts';
+import { kindOf } from '../../../core/alerts/receivers/all.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
 import { NotSent, type SendMessage } from './send-message.ts';
-import type { Receiver } from '../../core/alerts/receivers/receiver.ts';
+import type { Receiver } from '../../../core/alerts/receivers/receiver.ts';
 
 /** A reason never contains a secret of the receiver. */
 export type Outcome =

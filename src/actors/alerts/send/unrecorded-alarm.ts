@@ -1,20 +1,20 @@
 // Notifies people of a problem that keeps the cluster from recording alerts, such as the loss of the quorum. So this alert works
 // differently: of the brokers that still reach each other, the one with the lowest id sends it, and keeps its state in memory. If they are
 // split, each part sends one.
-import { ABOUT_CLUSTER, lateText, type NotifiedAlert } from '../../core/alerts/notification.ts';
-import { createDuty } from '../../core/alerts/on-call/duty.ts';
-import { membersOf } from '../../core/alerts/on-call/rotation.ts';
-import { kindOf } from '../../core/alerts/receivers/all.ts';
-import { routeOf } from '../../core/alerts/routing.ts';
-import { isSentTo, type Rule } from '../../core/alerts/rule.ts';
-import { ofCluster, type Selectable } from '../../core/alerts/selection.ts';
-import { silencer } from '../../core/alerts/silence.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { poll } from '../../streams/poll.ts';
+import { ABOUT_CLUSTER, lateText, type NotifiedAlert } from '../../../core/alerts/messages/notification.ts';
+import { createDuty } from '../../../core/alerts/on-call/duty.ts';
+import { membersOf } from '../../../core/alerts/on-call/rotation.ts';
+import { kindOf } from '../../../core/alerts/receivers/all.ts';
+import { routeOf } from '../../../core/alerts/send/routing.ts';
+import { isSentTo, type Rule } from '../../../core/alerts/rules/rule.ts';
+import { ofCluster, type Selectable } from '../../../core/alerts/send/selection.ts';
+import { silencer } from '../../../core/alerts/send/silence.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { poll } from '../../../streams/time/poll.ts';
 import type { AlarmTwin } from './alarm-twin.ts';
-import type { AlertContext } from './context.ts';
-import type { Receiver } from '../../core/alerts/receivers/receiver.ts';
+import type { AlertContext } from '../context.ts';
+import type { Receiver } from '../../../core/alerts/receivers/receiver.ts';
 
 export interface UnrecordedProblem {
   /** The name of the alert, as if it had a rule. */

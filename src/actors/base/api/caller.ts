@@ -1,10 +1,10 @@
 // The caller of a request, and its rights.
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
 
 export const TOKEN_ROLES = ['viewer', 'agent', 'admin', 'dashboard', 'operator', 'rules'] as const;
 export type Role = (typeof TOKEN_ROLES)[number];
 
-export { PERSON_ROLES, type PersonRole } from '../../core/sign-on/roles.ts';
+export { PERSON_ROLES, type PersonRole } from '../../../core/features/sign-on/roles.ts';
 
 /** Identifies a person. A name does not, because people can change theirs. */
 export interface Person {

@@ -1,8 +1,8 @@
 // Checks the body of a request against its schema in the table. The error names the field, its value, and what would be right.
 import type { z } from 'zod';
-import { didYouMean } from '../../core/did-you-mean.ts';
-import { invalidArgument, type VedetteError } from '../../core/errors.ts';
-import { isObject } from '../../core/is-object.ts';
+import { didYouMean } from '../../../core/base/text/did-you-mean.ts';
+import { invalidArgument, type VedetteError } from '../../../core/base/errors.ts';
+import { isObject } from '../../../core/base/is-object.ts';
 import { fieldsOf } from './http-route.ts';
 import type { SchemaName } from './table/json.ts';
 

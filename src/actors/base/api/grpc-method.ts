@@ -1,6 +1,6 @@
 // An entry of the table of gRPC methods (grpc-methods.ts).
-import type { Millis } from '../../core/ids.ts';
-import type { Decoder } from '../../core/proto-size.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import type { Decoder } from '../../../core/data/proto/proto-size.ts';
 import type { Access } from './caller.ts';
 
 /** A generated message. A sender may leave out fields (`Plain`), and the receiver gets them all (`Full`). */

@@ -1,7 +1,7 @@
 // The gRPC methods of a broker: for each one, its name, request, response and access. The server, the access check and all clients follow from
 // this table. CONTRIBUTING.md shows how to add a method.
-import { limits } from '../../core/limits.ts';
-import { grpc, opentelemetry, vedette } from '../../core/proto.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { grpc, opentelemetry, vedette } from '../../../core/data/proto/proto.ts';
 import { bytes, bytesOf, type Codec, type Entry, method, serverStream, twoWayStream } from './grpc-method.ts';
 
 const { v1 } = vedette;
@@ -22,13 +22,13 @@ const DATA_CALLS = {
   prometheus: method('MonitorService/Prometheus', v1.PrometheusRequest, v1.PrometheusResponse, 'viewer'),
   listHosts: method('MonitorService/ListHosts', v1.ListHostsRequest, v1.ListHostsResponse, 'viewer'),
   listBrokers: method('MonitorService/ListBrokers', v1.ListBrokersRequest, v1.ListBrokersResponse, 'any-token'),
-  /** The part of an aggregate for shards on this broker (core/compute/codec.ts). */
+  /** The part of an aggregate for shards on this broker (core/data/compute/codec.ts). */
   reduce: method('ComputeService/Reduce', bytesOf(v1.ReduceRequest), bytes, 'broker'),
-  /** Like `reduce`, for a selector of a PromQL query (core/promql/codec.ts). */
+  /** Like `reduce`, for a selector of a PromQL query (core/data/promql/codec.ts). */
   select: method('ComputeService/Select', bytesOf(v1.SelectRequest), bytes, 'broker'),
-  /** Like `reduce`, for `explain` (core/explain/codec.ts). */
+  /** Like `reduce`, for `explain` (core/features/explain/codec.ts). */
   compare: method('ComputeService/Compare', bytesOf(v1.CompareRequest), bytes, 'broker'),
-  /** Copies history files between brokers (history/file-exchange.ts). */
+  /** Copies history files between brokers (storage/history/files/file-exchange.ts). */
   readHistory: method('HistoryService/ReadHistory', bytesOf(v1.HistoryRequest), bytes, 'broker', {
     deadlineMs: limits.history.copyMs,
   }),

@@ -1,5 +1,5 @@
 // Matches request paths against the patterns of routes, and makes paths from them.
-import { invalidArgument } from '../../core/errors.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
 
 /** Compiles a pattern such as `/a/{id}/b`. The result returns the decoded parameters of a path, or null if it does not match. */
 export function compilePath(pattern: string, takesRest = false): (path: string) => Record<string, string> | null {

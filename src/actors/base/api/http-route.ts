@@ -1,6 +1,6 @@
 // A route of the HTTP API, as a server needs it; route.ts creates one from the table. Independent of the server, so that tests can call routes directly.
-import { invalidArgument } from '../../core/errors.ts';
-import { isObject } from '../../core/is-object.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { isObject } from '../../../core/base/is-object.ts';
 import type { Access, Caller } from './caller.ts';
 
 export interface HttpRequest {

@@ -5,9 +5,9 @@
 // Invariants
 //   1. A call is passed on at most once, so two brokers that each take the other for the leader do not send it back and forth.
 //   2. The leader does not see the token of a call that is passed on. So `admit` checks what depends on the token, and `answer` gets none.
-import { unavailable } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
+import { unavailable } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
 import { type CallName, type FullRequest, LEADER_CALLS, type Response } from './grpc-methods.ts';
 import { type CallClient, clientOf } from './monitor-client.ts';
 import { type CallContext, handlersOf } from './monitor-service.ts';

@@ -2,7 +2,7 @@
 //
 // Invariant: a cursor is a hash of all changes that led to it. So another process, or this one after a restart, either has the same list
 // for it, or does not know it and answers with the whole list.
-import { hash32 } from '../../core/hash.ts';
+import { hash32 } from '../../../core/base/hash.ts';
 
 interface Changes<Item> {
   /** True for the items that the answer must have. */

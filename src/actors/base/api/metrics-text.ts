@@ -1,5 +1,5 @@
 // Defines the metrics of a process, and formats them as Prometheus text (version 0.0.4). A broker also reports them as rows.
-import { BOUNDS, type Histogram } from '../../core/histogram.ts';
+import { BOUNDS, type Histogram } from '../../../core/data/model/histogram.ts';
 
 export interface ProcessFigures {
   readonly residentBytes: number;

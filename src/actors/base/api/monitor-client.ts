@@ -1,8 +1,8 @@
 // A client of MonitorService. Used by agents, by the dashboard, and by brokers for data on other brokers. It uses gRPC in production, and works
 // in memory in the simulator.
-import type { vedette } from '../../core/proto.ts';
-import type { Source } from '../../streams/sink.ts';
-import type { Wire } from '../../streams/wire.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import type { Source } from '../../../streams/sink.ts';
+import type { Wire } from '../../../streams/wire.ts';
 import { forEachMethod } from './grpc-method.ts';
 import { type CallName, CALLS, type FullResponse, type Request } from './grpc-methods.ts';
 

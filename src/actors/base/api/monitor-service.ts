@@ -1,7 +1,7 @@
 // The public API of a broker, independent of the transport. Called by the gRPC server and by the simulator.
 
-import type { vedette } from '../../core/proto.ts';
-import type { Sink } from '../../streams/sink.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import type { Sink } from '../../../streams/sink.ts';
 import type { Observable } from 'rxjs';
 import { forEachMethod } from './grpc-method.ts';
 import type { CallName, FullRequest, Response } from './grpc-methods.ts';

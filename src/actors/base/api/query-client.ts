@@ -1,6 +1,6 @@
 // The client that REST routes use for queries. A broker queries itself; the dashboard queries any broker.
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
 import { METHODS } from './grpc-methods.ts';
 import { type CallClient, clientOf } from './monitor-client.ts';
 import type { Handlers } from './monitor-service.ts';

@@ -1,9 +1,9 @@
 // Parses URL parameters: times, steps and lists. Errors name the parameter and suggest a correct value.
-import { didYouMean } from '../../core/did-you-mean.ts';
-import { invalidArgument } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { splitSelectors } from '../../core/names.ts';
-import { durationOf, parseDate } from '../../core/units.ts';
+import { didYouMean } from '../../../core/base/text/did-you-mean.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { splitSelectors } from '../../../core/data/model/names.ts';
+import { durationOf, parseDate } from '../../../core/base/text/units.ts';
 import { entryOf, type RouteKey } from './table/routes.ts';
 
 /** Times in this range are refused, because they look like seconds: 2000 to 2100. As milliseconds they would all be in early 1970. */

@@ -1,5 +1,5 @@
 // Completes the routes of a broker or dashboard with the one that describes them.
-import { assert } from '../../core/assert.ts';
+import { assert } from '../../../core/base/assert.ts';
 import type { Route } from './http-route.ts';
 import { route } from './route.ts';
 import type { Server } from './table/entry.ts';

@@ -1,7 +1,7 @@
 // A MonitorClient over a link that may have faults.
-import { VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import type { ClockView } from '../../streams/clock-view.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import type { ClockView } from '../../../streams/time/clock-view.ts';
 import { METHODS } from '../api/grpc-methods.ts';
 import { type CallClient, clientOf, type MonitorClient } from '../api/monitor-client.ts';
 import { faultySource, faultyWire } from './faulty-wire.ts';

@@ -1,9 +1,9 @@
 // Adds the faults of a link (link-faults.ts) to a connection, at the end that opened it.
 import { type Observable, type Observer, Subject } from 'rxjs';
-import type { VedetteError } from '../../core/errors.ts';
-import { consume } from '../../streams/channel.ts';
-import type { Source } from '../../streams/sink.ts';
-import type { Wire } from '../../streams/wire.ts';
+import type { VedetteError } from '../../../core/base/errors.ts';
+import { consume } from '../../../streams/channel.ts';
+import type { Source } from '../../../streams/sink.ts';
+import type { Wire } from '../../../streams/wire.ts';
 import type { LinkFaults } from './link-faults.ts';
 
 /** The addresses or names of both ends. `from` opened the connection. */

@@ -10,10 +10,10 @@
 //   3. Each connection is disturbed only at the end that dialled it, so no fault counts twice.
 //   4. Without faults a message passes in the same turn.
 //   5. When a fault is lifted, the messages that it delayed are sent again at once.
-import { unavailable, type VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { Random } from '../../streams/random.ts';
+import { unavailable, type VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { Random } from '../../../streams/random.ts';
 
 export interface LinkFault {
   /** All packets are lost without an error, as with a firewall that drops them. */

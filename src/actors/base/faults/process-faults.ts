@@ -3,15 +3,15 @@
 //   scenario ──PUT /api/v1/faults/{name}──▶ links, disk, clock and memory of this broker     DELETE heals, and returns the number of affected operations
 //
 // Every fault has a duration, so it ends even if the program that started it has died.
-import { VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import { type ClockView, createClockView } from '../../streams/clock-view.ts';
-import type { Random } from '../../streams/random.ts';
-import type { Wire } from '../../streams/wire.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
+import { type ClockView, createClockView } from '../../../streams/time/clock-view.ts';
+import type { Random } from '../../../streams/random.ts';
+import type { Wire } from '../../../streams/wire.ts';
 import type { Route } from '../api/http-route.ts';
 import type { MonitorClient } from '../api/monitor-client.ts';
-import type { Disk } from '../stores/disk.ts';
+import type { Disk } from '../stores/disk/disk.ts';
 import { createDiskFaults } from './disk-faults.ts';
 import { faultyClient } from './faulty-client.ts';
 import { faultyWire } from './faulty-wire.ts';

@@ -1,7 +1,7 @@
 // Asks processes without an HTTP address about their statecharts, over any channel that carries JSON.
-import { VedetteError } from '../../core/errors.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { Inspector } from '../../../streams/charts/inspector.ts';
 import { type AskMachines, answerMachines, type MachineQuestion } from './machine-questions.ts';
 
 /** `unknown` is the error message if there is no such statechart or question. */

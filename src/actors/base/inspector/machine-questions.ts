@@ -3,10 +3,10 @@
 //
 //   page ─▶ dashboard ─┬─▶ brokers ─▶ agents
 //                      └─▶ vedette up
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { Inspector, MachineFilter } from '../../streams/inspector.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { Inspector, MachineFilter } from '../../../streams/charts/inspector.ts';
 import { describeChart } from './describe-chart.ts';
 import type { Json } from '../api/table/json.ts';
 

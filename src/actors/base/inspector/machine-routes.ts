@@ -1,8 +1,8 @@
 // The HTTP routes for live statecharts.
-import { invalidArgument } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { durationOf } from '../../core/units.ts';
-import type { MachineFilter } from '../../streams/inspector.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { durationOf } from '../../../core/base/text/units.ts';
+import type { MachineFilter } from '../../../streams/charts/inspector.ts';
 import type { Route } from '../api/http-route.ts';
 import type { AskMachines, MachineQuestion } from './machine-questions.ts';
 import { relayRoute } from '../api/route.ts';

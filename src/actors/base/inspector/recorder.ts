@@ -1,8 +1,8 @@
 // Records the events of a cluster. The program that runs the cluster reports messages and faults. Statecharts report their own transitions.
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { type Inspector, type RecordedTransition, withTerm } from '../../streams/inspector.ts';
-import type { SeenMessage } from '../../streams/message-log.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { type Inspector, type RecordedTransition, withTerm } from '../../../streams/charts/inspector.ts';
+import type { SeenMessage } from '../../../streams/charts/message-log.ts';
 import type { Chart } from './chart.ts';
 import { describeChart } from './describe-chart.ts';
 import { pairMessages } from './pair-messages.ts';

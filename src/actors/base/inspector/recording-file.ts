@@ -8,11 +8,11 @@
 //    "faults":      [[kind, from µs, to µs, process, …], …],  "messagesLeftOut": 0,
 //    "failures":    [[expectation, evidence, µs], …],  "noMajority": [[from µs, to µs], …]}        both may be missing
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { invalidArgument } from '../../core/errors.ts';
-import { checkJsonSize } from '../../core/json-size.ts';
-import { limits } from '../../core/limits.ts';
-import { sizeText } from '../../core/units.ts';
-import { withTerm } from '../../streams/inspector.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { checkJsonSize } from '../../../core/base/text/json-size.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { sizeText } from '../../../core/base/text/units.ts';
+import { withTerm } from '../../../streams/charts/inspector.ts';
 import type { Recording } from './recording.ts';
 
 const FORMAT = 'vedette recording';

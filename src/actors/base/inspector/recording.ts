@@ -1,7 +1,7 @@
 // A recording of a cluster, to look at later: changes of state, messages and faults. It has names, times and the evidence of failed
 // expectations, but no contexts, rows or requests.
-import type { Millis } from '../../core/ids.ts';
-import type { RecordedTransition } from '../../streams/inspector.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import type { RecordedTransition } from '../../../streams/charts/inspector.ts';
 import type { Chart } from './chart.ts';
 
 export interface RecordedMachine {

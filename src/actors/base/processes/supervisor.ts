@@ -1,14 +1,14 @@
 // Starts a set of processes, restarts them when they crash, and stops them all at the end.
 import { Subject } from 'rxjs';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { type ChildProcessEffect, type ChildProcessEvent, childProcessMachine } from '../../machines/child-process.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import { statePaths } from '../../streams/transition.ts';
-import type { Random } from '../../streams/random.ts';
-import { backoffDelay } from '../../streams/backoff.ts';
-import { runMachine } from '../../streams/run-machine.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { type ChildProcessEffect, type ChildProcessEvent, childProcessMachine } from '../../../machines/child-process.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
+import type { Inspector } from '../../../streams/charts/inspector.ts';
+import { statePaths } from '../../../streams/charts/transition.ts';
+import type { Random } from '../../../streams/random.ts';
+import { backoffDelay } from '../../../streams/time/backoff.ts';
+import { runMachine } from '../../../streams/charts/run-machine.ts';
 
 export interface ChildSpec {
   readonly name: string;
@@ -25,7 +25,7 @@ export interface ChildExit {
   readonly stderrTail: string;
 }
 
-/** A child process. transports/child-processes.ts implements it with node:child_process. */
+/** A child process. transports/host/child-processes.ts implements it with node:child_process. */
 export interface Child {
   readonly pid: number;
   terminate(): void;

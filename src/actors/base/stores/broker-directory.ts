@@ -4,12 +4,12 @@
 //
 // The identity is checked first because opening the log may repair it, and a broker must not touch the directory of another one. It is
 // read again under the lock because `cluster recover` (control/recovery.ts) may have given the directory to another cluster meanwhile.
-import type { BrokerId } from '../../core/ids.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { type Disk, type DiskFile, isUnwritable } from './disk.ts';
+import type { BrokerId } from '../../../core/base/ids.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { type Disk, type DiskFile, isUnwritable } from './disk/disk.ts';
 import { type StartMode, type Identity, openIdentity, type RecoverableIdentity } from './identity.ts';
-import type { BrokerLog } from './log-store.ts';
-import { type LogStorePorts, openLog } from './create-log-store.ts';
+import type { BrokerLog } from './log/log-store.ts';
+import { type LogStorePorts, openLog } from './log/create-log-store.ts';
 
 export interface BrokerDirectory {
   readonly identity: RecoverableIdentity;

@@ -1,10 +1,10 @@
-// The file `clock.json` in a broker's data directory. It has the time that the broker has counted (core/trusted-time.ts).
+// The file `clock.json` in a broker's data directory. It has the time that the broker has counted (core/base/trusted-time.ts).
 //
 // It is overwritten in place, which also works on a full disk. If a write fails, the older count only makes retention wait.
-import type { Millis } from '../../core/ids.ts';
-import { isObject } from '../../core/is-object.ts';
-import type { TrustedTime } from '../../core/trusted-time.ts';
-import type { Disk } from './disk.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { isObject } from '../../../core/base/is-object.ts';
+import type { TrustedTime } from '../../../core/base/trusted-time.ts';
+import type { Disk } from './disk/disk.ts';
 
 export interface SavedTime extends TrustedTime {
   /** The wall clock when it was saved, which tells the next process for how long the broker was down. */

@@ -1,7 +1,7 @@
 // The last message of a program that fails.
 import { fileURLToPath } from 'node:url';
-import { describeError, fileProblem, VedetteError } from '../../core/errors.ts';
-import { hideSecrets } from '../../core/secrets.ts';
+import { describeError, fileProblem, VedetteError } from '../../../core/base/errors.ts';
+import { hideSecrets } from '../../../core/base/net/secrets.ts';
 import { packageRoot } from './package-root.ts';
 import { mapStackToSources } from './source-maps.ts';
 

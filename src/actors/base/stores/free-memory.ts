@@ -1,8 +1,8 @@
 // Measures how much memory this process can still allocate: the free memory of the host, or less if the cgroup of the process has a limit.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseStatValue } from '../../core/linux-containers.ts';
-import { parseMeminfo } from '../../core/linux-proc.ts';
+import { parseStatValue } from '../../../core/data/linux/linux-containers.ts';
+import { parseMeminfo } from '../../../core/data/linux/linux-proc.ts';
 
 interface Names {
   readonly limit: string;

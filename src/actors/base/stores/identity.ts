@@ -12,11 +12,11 @@
 //      to its brokers.
 //   4. On a full or read-only disk, a running broker keeps what it learns from the others in memory. Nothing is added to its log or its
 //      snapshots until that is saved (broker-directory.ts).
-import { type Feature, isFeature } from '../../core/control/features.ts';
-import { describeError, VedetteError } from '../../core/errors.ts';
-import type { BrokerId, ClusterId, LogIndex } from '../../core/ids.ts';
-import { isObject } from '../../core/is-object.ts';
-import { type Disk, isUnwritable } from './disk.ts';
+import { type Feature, isFeature } from '../../../core/features/control/features.ts';
+import { describeError, VedetteError } from '../../../core/base/errors.ts';
+import type { BrokerId, ClusterId, LogIndex } from '../../../core/base/ids.ts';
+import { isObject } from '../../../core/base/is-object.ts';
+import { type Disk, isUnwritable } from './disk/disk.ts';
 import { holdsLog } from './log/segment-files.ts';
 
 /** The settings a cluster is founded with. They are the same on every broker and never change. */

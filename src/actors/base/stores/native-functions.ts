@@ -1,12 +1,12 @@
 // Functions that exist twice: in C++ if the addon was built, and in TypeScript. Tests check that both have the same results.
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
-import type { Unpack } from '../../core/blocks/column.ts';
-import { KINDS } from '../../core/compute/functions.ts';
-import type { Job, Reduce, Reduced } from '../../core/compute/job.ts';
-import { crc32c as portableCrc32c } from '../../core/crc32c.ts';
-import type { Crc32c } from '../../core/log/log-format.ts';
-import { type ExpandSnappy, expandSnappy as portableExpandSnappy } from '../../core/protocols/snappy.ts';
+import type { Unpack } from '../../../core/data/blocks/column.ts';
+import { KINDS } from '../../../core/data/compute/functions.ts';
+import type { Job, Reduce, Reduced } from '../../../core/data/compute/job.ts';
+import { crc32c as portableCrc32c } from '../../../core/base/crc32c.ts';
+import type { Crc32c } from '../../../core/data/raft-log/log-format.ts';
+import { type ExpandSnappy, expandSnappy as portableExpandSnappy } from '../../../core/data/protocols/snappy.ts';
 import { packageRoot } from './package-root.ts';
 
 /** See native/write_durably.cc. Neither the chunks nor their list may change until `done` is called. */
@@ -124,10 +124,10 @@ export const expandSnappy: ExpandSnappy = addon?.expandSnappy ?? portableExpandS
 /** Null without the addon; the package snappyjs does the same, which is slow in an agent. */
 export const nativeCompressSnappy = addon?.compressSnappy ?? null;
 
-/** Null without the addon; core/compute/reduce.ts does the same. */
+/** Null without the addon; core/data/compute/reduce.ts does the same. */
 export const nativeReduce: Reduce | null = addon === null ? null : (job) => reduceBy(addon, job);
 
-/** Null without the addon; core/blocks/unpack-column.ts does the same. */
+/** Null without the addon; core/data/blocks/unpack-column.ts does the same. */
 export const nativeUnpack: Unpack | null = addon?.unpack ?? null;
 
 /** Null without the addon, and on systems other than Linux. Then node-disk.ts writes and syncs in two calls. */
@@ -138,7 +138,7 @@ export const nativeReadCached: Required<Addon>['readCached'] | null = addon?.rea
 /** Null without the addon, and on systems other than Linux. Then --connections is off. */
 export const nativeListSockets: NativeListSockets | null = addon?.listSockets ?? null;
 
-/** See native/clock.cc. Undefined without the addon; transports/systemd.ts then asks systemd. */
+/** See native/clock.cc. Undefined without the addon; transports/host/systemd.ts then asks systemd. */
 export const nativeIsClockSynchronized = (): boolean | undefined => addon?.isClockSynchronized?.();
 
 /** See native/clock.cc. Undefined without the addon. */

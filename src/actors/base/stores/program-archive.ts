@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { describeError, VedetteError } from '../../core/errors.ts';
+import { describeError, VedetteError } from '../../../core/base/errors.ts';
 import { packageRoot } from './package-root.ts';
 
 /** Maps the output of `uname -m` to the name that Node.js uses. */

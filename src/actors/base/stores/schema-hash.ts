@@ -1,6 +1,6 @@
 // Names a schema by its content. Stored data depends on it. Agents load this file, too, so it must import little.
 import { createHash } from 'node:crypto';
-import type { SeriesDefinition } from '../../core/frame.ts';
+import type { SeriesDefinition } from '../../../core/data/model/frame.ts';
 
 export function hashOf(series: readonly SeriesDefinition[]): string {
   const text = JSON.stringify(series.map(({ metric, labels, unit, kind }) => [metric, labels, unit, kind]));

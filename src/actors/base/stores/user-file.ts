@@ -1,9 +1,9 @@
 // Reads a text file that a user wrote. Commands call `readTextFile` in src/cli/common, which also names the flag in errors.
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import { type DecodeOptions, decodeText } from '../../core/decode-text.ts';
-import { describeFileError, invalidArgument } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { sizeText } from '../../core/units.ts';
+import { type DecodeOptions, decodeText } from '../../../core/base/text/decode-text.ts';
+import { describeFileError, invalidArgument } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { sizeText } from '../../../core/base/text/units.ts';
 
 const PIECE_BYTES = 65_536;
 const WAIT_MS = 20;

@@ -13,7 +13,7 @@ import {
   type YAMLError,
 } from 'yaml';
 import { findJsonComment, findMistake, isTypedInRules, keepTexts, mistakeOf } from './yaml-rules.ts';
-import { describeError } from '../../core/errors.ts';
+import { describeError } from '../../../core/base/errors.ts';
 
 export type Path = readonly (string | number)[];
 

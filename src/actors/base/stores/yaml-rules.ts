@@ -1,9 +1,9 @@
 // The rules for all YAML files of users: text stays as it was typed, and errors do not quote the file, which may hold a password.
 // The callers pass `visit` from the yaml package, because an agent loads that package only if it must.
 import type { Alias, Document, Node, Pair, Scalar, visit as visitNodes, YAMLError } from 'yaml';
-import { jsonCommentAt, NO_COMMENTS } from '../../core/json-comments.ts';
-import { limits } from '../../core/limits.ts';
-import { sizeText } from '../../core/units.ts';
+import { jsonCommentAt, NO_COMMENTS } from '../../../core/base/text/json-comments.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { sizeText } from '../../../core/base/text/units.ts';
 
 type Visit = typeof visitNodes;
 

@@ -1,14 +1,14 @@
 // Tokens, logins and the audit log over HTTP, on every broker.
 import { firstValueFrom, race, Subject } from 'rxjs';
-import { invalidArgument } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { changed, fieldsOf, type Route } from '../api/http-route.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { changed, fieldsOf, type Route } from '../../base/api/http-route.ts';
 import { documentRoutes } from '../control/document-routes.ts';
 import { completenessOf } from '../control/document-store.ts';
 import type { ClusterAccess } from './cluster-access.ts';
 import { hashOf, isForPeople, tokenKind, type Tokens } from './tokens.ts';
-import { route } from '../api/route.ts';
+import { route } from '../../base/api/route.ts';
 
 export function accessRoutes({ tokens, logins, audit, recordLogin }: ClusterAccess, clock: Clock): Route[] {
   return [

@@ -1,5 +1,5 @@
 // Describes the changes that people make, for the audit log.
-import { jsonWithoutSecrets } from '../../core/secrets.ts';
+import { jsonWithoutSecrets } from '../../../core/base/net/secrets.ts';
 
 const THINGS: Readonly<Record<string, string>> = { hosts: 'host', faults: 'fault' };
 const VERBS: Readonly<Record<string, string>> = { POST: 'saved', PUT: 'saved', DELETE: 'deleted' };

@@ -1,14 +1,14 @@
 // Tokens, logins and the audit log on a broker. They are part of the control group's state, so every broker knows them.
 import { distinctUntilChanged, map, type Observable, share, skip, startWith } from 'rxjs';
-import type { AuditRecord } from '../../core/control/audit-log.ts';
-import type { ControlState } from '../../core/control/control-state.ts';
-import { describeError, invalidArgument } from '../../core/errors.ts';
-import { checkHostLabels } from '../../core/frame-check.ts';
-import type { LogIndex } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { MINUTE_MS } from '../../core/units.ts';
-import { timeRange } from '../../streams/clock.ts';
-import { repeat } from '../../streams/repeat.ts';
+import type { AuditRecord } from '../../../core/features/control/audit-log.ts';
+import type { ControlState } from '../../../core/features/control/control-state.ts';
+import { describeError, invalidArgument } from '../../../core/base/errors.ts';
+import { checkHostLabels } from '../../../core/data/model/frame-check.ts';
+import type { LogIndex } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { MINUTE_MS } from '../../../core/base/text/units.ts';
+import { timeRange } from '../../../streams/time/clock.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
 import { type DocumentPorts, type DocumentStore, openStore } from '../control/document-store.ts';
 import { createUseReporter, openLastUse } from './last-use.ts';
 import { createLogins, loginKind, type Logins, type StoredLogin } from './logins.ts';
@@ -22,7 +22,7 @@ import {
   type Tokens,
   tokenWithId,
 } from './tokens.ts';
-import type { Json } from '../api/table/json.ts';
+import type { Json } from '../../base/api/table/json.ts';
 
 export interface ClusterTokens extends Tokens, Pick<DocumentStore<Token>, 'completeness' | 'remove'> {
   /** Resolves when this broker has applied all changes that were committed before the call. Rejects without a majority. */

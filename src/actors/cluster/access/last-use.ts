@@ -1,9 +1,9 @@
 // The time at which each token was last used. It is coarse, so that requests cause almost no writes.
-import type { StoredKind } from '../../core/control/document-kind.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import { fieldsOf } from '../api/http-route.ts';
+import type { StoredKind } from '../../../core/features/control/document-kind.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
+import { fieldsOf } from '../../base/api/http-route.ts';
 import { type DocumentPorts, openStore } from '../control/document-store.ts';
 
 const GATHER_MS: Millis = 3_000;

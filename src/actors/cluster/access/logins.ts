@@ -4,14 +4,14 @@
 //   1. A person has a fixed number of slots, which are the names of their documents. So the bound holds although any broker issues logins.
 //   2. A link becomes its login in one change, which names the link's version. So only one caller gets it.
 //   3. The code of a link is no token: no gate knows its hash.
-import type { StoredKind } from '../../core/control/document-kind.ts';
-import { loginRoom } from '../../core/control/documents.ts';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { type Person, type PersonRole, TOKEN_NAME_LENGTH_MAX } from '../api/caller.ts';
-import { fieldsOf } from '../api/http-route.ts';
-import type { Json } from '../api/table/json.ts';
+import type { StoredKind } from '../../../core/features/control/document-kind.ts';
+import { loginRoom } from '../../../core/features/control/documents.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { type Person, type PersonRole, TOKEN_NAME_LENGTH_MAX } from '../../base/api/caller.ts';
+import { fieldsOf } from '../../base/api/http-route.ts';
+import type { Json } from '../../base/api/table/json.ts';
 import type { DocumentPorts, DocumentStore } from '../control/document-store.ts';
 import { findToken, hasExpired, hashOf, lifetimeOf, mintToken, ownerOf, parseToken, type Token } from './tokens.ts';
 

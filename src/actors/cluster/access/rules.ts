@@ -1,8 +1,8 @@
 // The access rules. HTTP routes have their rule in api/table, gRPC methods in api/grpc-methods.ts, and WebSocket operations below.
 // transports/access.ts enforces them.
-import { type Access, isPrivileged } from '../api/caller.ts';
-import { METHODS } from '../api/grpc-methods.ts';
-import type { Route } from '../api/http-route.ts';
+import { type Access, isPrivileged } from '../../base/api/caller.ts';
+import { METHODS } from '../../base/api/grpc-methods.ts';
+import type { Route } from '../../base/api/http-route.ts';
 
 export const GRPC_ACCESS: Readonly<Record<string, Access>> = {
   ...Object.fromEntries(Object.values(METHODS).map(({ path, access }) => [path, access])),

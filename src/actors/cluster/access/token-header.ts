@@ -1,5 +1,5 @@
 // Finds the token of a call: in the Authorization header, or in the cookie of a browser that has logged in.
-import { SESSION_COOKIE } from '../api/caller.ts';
+import { SESSION_COOKIE } from '../../base/api/caller.ts';
 
 export type Headers = Readonly<Record<string, string | string[] | undefined>>;
 

@@ -1,19 +1,19 @@
 // Tokens identify callers. A token is `vedette_ID_SECRET`; the cluster stores only its hash.
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { Observable } from 'rxjs';
-import { labelsOf } from '../../core/alerts/fields.ts';
-import { cached } from '../../core/cached.ts';
-import type { ServedKind } from '../../core/control/document-kind.ts';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { formerHostId, instanceName } from '../../core/instances.ts';
-import { FOLLOWER_HOST } from '../../core/kubernetes/rule-source.ts';
-import { labelOf, matchStatedLabels } from '../../core/names.ts';
-import { matchHosts, NO_HOST } from '../../core/own-hosts.ts';
-import { durationOf, durationText } from '../../core/units.ts';
-import { type Role, TOKEN_HOST_LENGTH_MAX, TOKEN_NAME_LENGTH_MAX, TOKEN_ROLES } from '../api/caller.ts';
-import { fieldsOf } from '../api/http-route.ts';
-import type { Json } from '../api/table/json.ts';
+import { labelsOf } from '../../../core/base/fields.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { ServedKind } from '../../../core/features/control/document-kind.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { formerHostId, instanceName } from '../../../core/base/instances.ts';
+import { FOLLOWER_HOST } from '../../../core/host/kubernetes/rule-source.ts';
+import { labelOf, matchStatedLabels } from '../../../core/data/model/names.ts';
+import { matchHosts, NO_HOST } from '../../../core/data/model/own-hosts.ts';
+import { durationOf, durationText } from '../../../core/base/text/units.ts';
+import { type Role, TOKEN_HOST_LENGTH_MAX, TOKEN_NAME_LENGTH_MAX, TOKEN_ROLES } from '../../base/api/caller.ts';
+import { fieldsOf } from '../../base/api/http-route.ts';
+import type { Json } from '../../base/api/table/json.ts';
 
 export type Token = Json<'KnownTokens'>['tokens'][number];
 
@@ -126,7 +126,7 @@ export const tokenKind: ServedKind<Token, '/api/v1/tokens'> = {
   },
 };
 
-/** An agent's token that names no hosts is valid for all hosts but the brokers' own (core/own-hosts.ts). */
+/** An agent's token that names no hosts is valid for all hosts but the brokers' own (core/data/model/own-hosts.ts). */
 const ALL_HOSTS: readonly string[] = ['*', NO_HOST];
 
 /** The hosts that the owner of a token may report for. Empty: all. */

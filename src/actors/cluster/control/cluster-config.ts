@@ -2,10 +2,10 @@
 //
 // All values are numbers. The control group stores only those that differ from their defaults. Keys of a newer version are kept, but not
 // shown.
-import { didYouMean } from '../../core/did-you-mean.ts';
-import { invalidArgument } from '../../core/errors.ts';
-import { isObject } from '../../core/is-object.ts';
-import { limits } from '../../core/limits.ts';
+import { didYouMean } from '../../../core/base/text/did-you-mean.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { isObject } from '../../../core/base/is-object.ts';
+import { limits } from '../../../core/base/limits.ts';
 
 interface Setting {
   readonly min: number;

@@ -1,7 +1,7 @@
 // The events in the state of the control group, collected again only after the state has changed.
 import type { Observable } from 'rxjs';
-import { type AgreedEvent, agreedEvents } from '../../core/control/agreed-events.ts';
-import { consume } from '../../streams/channel.ts';
+import { type AgreedEvent, agreedEvents } from '../../../core/features/control/agreed-events.ts';
+import { consume } from '../../../streams/channel.ts';
 import type { ControlGroup } from './control-group.ts';
 
 export interface ClusterEvents {

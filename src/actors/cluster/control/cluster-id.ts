@@ -4,9 +4,9 @@
 // Invariant: ids that are older than the stored member list are ignored. When the log is replayed after a recovery (recovery.ts), it also
 // contains the id from before.
 import type { BehaviorSubject, Subscription } from 'rxjs';
-import type { ClusterId } from '../../core/ids.ts';
-import { consume } from '../../streams/channel.ts';
-import type { IdentityStore } from '../stores/identity.ts';
+import type { ClusterId } from '../../../core/base/ids.ts';
+import { consume } from '../../../streams/channel.ts';
+import type { IdentityStore } from '../../base/stores/identity.ts';
 import type { ControlGroup } from './control-group.ts';
 import type { Peers } from '../peers/peers.ts';
 

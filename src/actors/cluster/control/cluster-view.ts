@@ -1,16 +1,16 @@
 // The state of the cluster as this broker sees it, in the JSON format of /api/v1/cluster/….
-import type { AgreedEvent } from '../../core/control/agreed-events.ts';
-import type { Retention, Usage } from '../../core/history/retention.ts';
-import type { BrokerId, Millis, ShardId } from '../../core/ids.ts';
-import { isMemberOf, isVoterIn, membersOf } from '../../machines/raft/membership.ts';
+import type { AgreedEvent } from '../../../core/features/control/agreed-events.ts';
+import type { Retention, Usage } from '../../../core/data/history/retention.ts';
+import type { BrokerId, Millis, ShardId } from '../../../core/base/ids.ts';
+import { isMemberOf, isVoterIn, membersOf } from '../../../machines/raft/membership.ts';
 import type { Directory } from '../shard/directory.ts';
-import type { ClusterStatus, LinkStatus, NodeStatus, ShardMove } from '../api/admin-service.ts';
+import type { ClusterStatus, LinkStatus, NodeStatus, ShardMove } from '../../base/api/admin-service.ts';
 import type { ControlGroup } from './control-group.ts';
 import type { FeatureSwitch } from './feature-switch.ts';
 import type { LostDisks } from './lost-disks.ts';
 import type { Layouts } from '../shard/placement/layout.ts';
 import type { ShardLeaders } from '../shard/placement/shard-leaders.ts';
-import type { Json } from '../api/table/json.ts';
+import type { Json } from '../../base/api/table/json.ts';
 
 export interface ClusterView {
   status(): ClusterStatus;

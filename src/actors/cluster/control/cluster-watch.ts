@@ -1,4 +1,4 @@
-// Reports which brokers can be reached, whose storage is degraded, and who leads the cluster and its shards (core/control/cluster-events.ts).
+// Reports which brokers can be reached, whose storage is degraded, and who leads the cluster and its shards (core/features/control/cluster-events.ts).
 // Only the leader of the control group reports. It reports a change only when that has lasted for a moment. If a broker cannot be reached for
 // a longer time, the leader has its replicas rebuilt on others.
 import { merge } from 'rxjs';
@@ -7,14 +7,14 @@ import {
   leadersOf,
   observationToProto,
   type ShardsLed,
-} from '../../core/control/cluster-events.ts';
-import type { AgreedBroker } from '../../core/control/agreed-members.ts';
-import { type ControlChange, encodeControlEntry } from '../../core/control/control-state.ts';
-import type { BrokerId, Millis, ShardId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { consume } from '../../streams/channel.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { repeat } from '../../streams/repeat.ts';
+} from '../../../core/features/control/cluster-events.ts';
+import type { AgreedBroker } from '../../../core/features/control/agreed-members.ts';
+import { type ControlChange, encodeControlEntry } from '../../../core/features/control/control-state.ts';
+import type { BrokerId, Millis, ShardId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { consume } from '../../../streams/channel.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
 import type { Peers } from '../peers/peers.ts';
 import { isLinked } from '../peers/relay.ts';
 import type { Directory } from '../shard/directory.ts';

@@ -1,4 +1,4 @@
-// The control group on this broker, with its replicated state (core/control/control-state.ts). Its first leader creates the id of the cluster.
+// The control group on this broker, with its replicated state (core/features/control/control-state.ts). Its first leader creates the id of the cluster.
 // After that, the leader proposes the addresses and zones that brokers announce, so that they are known even for brokers that are down.
 // It also turns on new formats (feature-switch.ts).
 //
@@ -6,27 +6,27 @@
 //   1. Without a request, only the leader proposes: one entry at a time, and only if it changes something.
 //   2. The outcome of a proposal includes its result, because the state may refuse a change whose entry was committed.
 import { BehaviorSubject, merge, type Observable, Subject } from 'rxjs';
-import { type ControlResult, doneResult } from '../../core/control/control-sessions.ts';
-import { type AgreedBroker, type BrokerFacts, factsToProto } from '../../core/control/agreed-members.ts';
+import { type ControlResult, doneResult } from '../../../core/features/control/control-sessions.ts';
+import { type AgreedBroker, type BrokerFacts, factsToProto } from '../../../core/features/control/agreed-members.ts';
 import {
   type ControlChange,
   type ControlState,
   createControlState,
   encodeControlEntry,
   isControlEntry,
-} from '../../core/control/control-state.ts';
-import type { Feature } from '../../core/control/features.ts';
-import type { BrokerId, ClusterId, LogIndex, Millis } from '../../core/ids.ts';
-import { consume } from '../../streams/channel.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import { notDone } from '../../core/outcome.ts';
-import type { RpcOutcome } from '../../streams/envelope.ts';
+} from '../../../core/features/control/control-state.ts';
+import type { Feature } from '../../../core/features/control/features.ts';
+import type { BrokerId, ClusterId, LogIndex, Millis } from '../../../core/base/ids.ts';
+import { consume } from '../../../streams/channel.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
+import { notDone } from '../../../core/data/cluster/outcome.ts';
+import type { RpcOutcome } from '../../../streams/envelope.ts';
 import type { RaftGroup, Restoring, StateMachine } from '../raft/raft-group.ts';
 import { type ClusterConfig, configFrom, defaultConfig } from './cluster-config.ts';
 import type { FeatureSwitch } from './feature-switch.ts';
 import { createLeaderWork, type LeaderWork } from './leader-work.ts';
-import type { Founding } from '../stores/identity.ts';
-import type { LogEntry } from '../stores/log-store.ts';
+import type { Founding } from '../../base/stores/identity.ts';
+import type { LogEntry } from '../../base/stores/log/log-store.ts';
 
 const PROPOSAL_TIMEOUT: Millis = 2_000;
 const RETRY_AFTER: Millis = 100;

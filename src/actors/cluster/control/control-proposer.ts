@@ -3,17 +3,17 @@
 //   propose ──▶ queue ──▶ session (opened if there is none) ──▶ numbered call ──▶ leader; retried until the outcome is known
 //
 // Invariants
-//   1. A change is applied at most once, because all attempts are the same call of one session (core/control/control-sessions.ts).
+//   1. A change is applied at most once, because all attempts are the same call of one session (core/features/control/control-sessions.ts).
 //   2. A session has one call at a time. A call whose outcome stays unknown is never applied after the next one, which has a higher number.
-import { type ControlResult, SESSION_EXPIRED } from '../../core/control/control-sessions.ts';
-import { type ControlChange, encodeControlEntry } from '../../core/control/control-state.ts';
-import type { BrokerId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { notDone } from '../../core/outcome.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { RpcOutcome } from '../../streams/envelope.ts';
+import { type ControlResult, SESSION_EXPIRED } from '../../../core/features/control/control-sessions.ts';
+import { type ControlChange, encodeControlEntry } from '../../../core/features/control/control-state.ts';
+import type { BrokerId, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { notDone } from '../../../core/data/cluster/outcome.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { RpcOutcome } from '../../../streams/envelope.ts';
 import type { CallDone, LeaderCalls } from '../peers/leader-calls.ts';
-import type { SessionCall } from '../api/admin-service.ts';
+import type { SessionCall } from '../../base/api/admin-service.ts';
 
 export interface ControlProposer {
   /** Uses the session of this broker, or the caller's if `call` is set. `done` is called exactly once. */

@@ -2,9 +2,9 @@
 // sent to its broker.
 //
 //   admin service ─▶ control proposer ─▶ leader calls ─▶ rpc ─▶ the leader's broker
-import type { AgreedBroker } from '../../core/control/agreed-members.ts';
-import { didYouMean } from '../../core/did-you-mean.ts';
-import { type ErrorCode, invalidArgument, VedetteError } from '../../core/errors.ts';
+import type { AgreedBroker } from '../../../core/features/control/agreed-members.ts';
+import { didYouMean } from '../../../core/base/text/did-you-mean.ts';
+import { type ErrorCode, invalidArgument, VedetteError } from '../../../core/base/errors.ts';
 import {
   type BrokerId,
   type GroupId,
@@ -14,22 +14,22 @@ import {
   parseHostId,
   shardGroup,
   type ShardId,
-} from '../../core/ids.ts';
-import { whyFull } from '../../core/full-disks.ts';
-import { limits } from '../../core/limits.ts';
-import { parseAddress } from '../../core/units.ts';
-import { consume } from '../../streams/channel.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { RpcOutcome, RpcRequest } from '../../streams/envelope.ts';
-import type { AdminService, Admission, NewBroker, NodeStatus, SessionCall } from '../api/admin-service.ts';
+} from '../../../core/base/ids.ts';
+import { whyFull } from '../../../core/data/cluster/full-disks.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { parseAddress } from '../../../core/base/text/units.ts';
+import { consume } from '../../../streams/channel.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { RpcOutcome, RpcRequest } from '../../../streams/envelope.ts';
+import type { AdminService, Admission, NewBroker, NodeStatus, SessionCall } from '../../base/api/admin-service.ts';
 import { checkConfig, configFrom } from './cluster-config.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { ControlGroup } from './control-group.ts';
 import { createControlProposer } from './control-proposer.ts';
 import { createLeaderCalls } from '../peers/leader-calls.ts';
 import { REQUEST_ROUND_TRIPS, type Rpc } from '../peers/rpc.ts';
-import type { Random } from '../../streams/random.ts';
-import type { ControlChange } from '../../core/control/control-state.ts';
+import type { Random } from '../../../streams/random.ts';
+import type { ControlChange } from '../../../core/features/control/control-state.ts';
 
 export interface AdminServicePorts {
   readonly control: ControlGroup;

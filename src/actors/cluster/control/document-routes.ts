@@ -1,14 +1,14 @@
 // The routes that list, return, save and delete the documents of a kind. The table (api/table) says which of the four a kind has.
-import { contentOf, type Fields, type ServedKind } from '../../core/control/document-kind.ts';
-import { didYouMean } from '../../core/did-you-mean.ts';
-import { unavailable, VedetteError } from '../../core/errors.ts';
-import { objectBehind } from '../../core/kubernetes/rule-source.ts';
-import { jsonWithoutSecrets } from '../../core/secrets.ts';
-import type { Caller } from '../api/caller.ts';
-import { changed, fieldsOf, type HttpRequest, optionalVersion, type Route } from '../api/http-route.ts';
-import { relayRoute } from '../api/route.ts';
-import type { Answer } from '../api/table/json.ts';
-import { type RouteKey, routeKeys } from '../api/table/routes.ts';
+import { contentOf, type Fields, type ServedKind } from '../../../core/features/control/document-kind.ts';
+import { didYouMean } from '../../../core/base/text/did-you-mean.ts';
+import { unavailable, VedetteError } from '../../../core/base/errors.ts';
+import { objectBehind } from '../../../core/host/kubernetes/rule-source.ts';
+import { jsonWithoutSecrets } from '../../../core/base/net/secrets.ts';
+import type { Caller } from '../../base/api/caller.ts';
+import { changed, fieldsOf, type HttpRequest, optionalVersion, type Route } from '../../base/api/http-route.ts';
+import { relayRoute } from '../../base/api/route.ts';
+import type { Answer } from '../../base/api/table/json.ts';
+import { type RouteKey, routeKeys } from '../../base/api/table/routes.ts';
 import { type Completeness, missingDocument } from './document-store.ts';
 
 type AnswerOf<Key> = Key extends RouteKey ? Answer<Key> : never;

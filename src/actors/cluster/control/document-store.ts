@@ -1,17 +1,17 @@
-// Reads and changes the documents of one kind (core/control/document-kind.ts), which the cluster agrees on.
-import { assert } from '../../core/assert.ts';
-import { cached } from '../../core/cached.ts';
-import type { ControlChange, ControlState } from '../../core/control/control-state.ts';
-import { type DocumentKind, parseDocument, type StoredKind } from '../../core/control/document-kind.ts';
-import { type Document, roomOf } from '../../core/control/documents.ts';
-import { type Feature, needsFormat } from '../../core/control/features.ts';
-import { VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { isObject } from '../../core/is-object.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { runWork } from '../../streams/run-work.ts';
-import { withTimeout } from '../../streams/with-timeout.ts';
+// Reads and changes the documents of one kind (core/features/control/document-kind.ts), which the cluster agrees on.
+import { assert } from '../../../core/base/assert.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { ControlChange, ControlState } from '../../../core/features/control/control-state.ts';
+import { type DocumentKind, parseDocument, type StoredKind } from '../../../core/features/control/document-kind.ts';
+import { type Document, roomOf } from '../../../core/features/control/documents.ts';
+import { type Feature, needsFormat } from '../../../core/features/control/features.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { isObject } from '../../../core/base/is-object.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { runWork } from '../../../streams/run-work.ts';
+import { withTimeout } from '../../../streams/time/with-timeout.ts';
 
 export interface DocumentPorts {
   readonly state: Pick<ControlState, 'documents' | 'features'>;
@@ -68,7 +68,7 @@ export function openStore<Value>(kind: StoredKind<Value>, ports: DocumentPorts):
   const { quota } = kind;
   assert(
     quota === undefined || 'max' in quota || quota === roomOf(kind.name),
-    `add the kind ${kind.name} to WITH_OWN_ROOM in core/control/documents.ts`,
+    `add the kind ${kind.name} to WITH_OWN_ROOM in core/features/control/documents.ts`,
   );
   const all = parsedDocuments(kind, ports);
   const versionOf = (name: string): number => ports.state.documents.get(kind.name, name)?.version ?? 0;

@@ -1,4 +1,4 @@
-// Turns on formats that older brokers cannot read (core/control/features.ts).
+// Turns on formats that older brokers cannot read (core/features/control/features.ts).
 //
 //   every member's hello says that it can read them ─▶ entry of the control group ─▶ identity.json ─▶ a new hello to all brokers
 //                                                       a hello says that they are on ───▲
@@ -23,11 +23,11 @@ import {
   isFeature,
   REQUIRED_FEATURES,
   unreadable,
-} from '../../core/control/features.ts';
-import { VedetteError } from '../../core/errors.ts';
-import type { BrokerId } from '../../core/ids.ts';
+} from '../../../core/features/control/features.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import type { BrokerId } from '../../../core/base/ids.ts';
 import type { Peers } from '../peers/peers.ts';
-import type { Identity, IdentityStore } from '../stores/identity.ts';
+import type { Identity, IdentityStore } from '../../base/stores/identity.ts';
 
 export interface FeatureSwitch {
   readonly enabled: ReadonlySet<Feature>;

@@ -1,9 +1,9 @@
 // Checks and compares the settings that a cluster is founded with.
-import { invalidArgument } from '../../core/errors.ts';
-import { hash32 } from '../../core/hash.ts';
-import type { BrokerId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Founding } from '../stores/identity.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { hash32 } from '../../../core/base/hash.ts';
+import type { BrokerId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Founding } from '../../base/stores/identity.ts';
 
 /** @returns the ids of all founders, sorted. @throws VedetteError INVALID_ARGUMENT */
 export function checkFounding({ members, shards, replicas }: Founding): BrokerId[] {

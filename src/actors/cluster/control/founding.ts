@@ -16,10 +16,10 @@
 //      the other members, but those know them, and dial several times during the wait.
 //   4. All founders wait from when the last of them connected, so they finish together. One that finished later would hear of the new
 //      cluster, and conclude that it lost its disk.
-import type { BrokerId, ClusterId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { consume } from '../../streams/channel.ts';
-import type { Clock } from '../../streams/clock.ts';
+import type { BrokerId, ClusterId, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { consume } from '../../../streams/channel.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
 import type { Peers } from '../peers/peers.ts';
 
 const { foundersRounds, foundersTimeoutMs, foundersLogMs } = limits.control;

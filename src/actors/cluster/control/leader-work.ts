@@ -1,7 +1,7 @@
 // Work of the control group's leader that the next leader would repeat, such as a message that is sent but not yet recorded. A planned
 // change of the leader waits for it.
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
 
 export interface LeaderWork {
   /** @param pause begins no new work for a while. It returns the work that is under way, which must not reject. */

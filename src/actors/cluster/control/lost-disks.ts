@@ -1,17 +1,17 @@
 // Tracks which brokers lost their disks, or part of their logs, and in which groups (machines/raft/repair.ts). Each broker tells the
 // others about itself, so that any of them can explain why a group has stopped.
 import type { Observable } from 'rxjs';
-import { type BrokerId, type GroupId, groupNumber } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { shortList } from '../../core/units.ts';
-import { isVoterIn } from '../../machines/raft/membership.ts';
-import { consume } from '../../streams/channel.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { UncertainGroups } from '../../streams/envelope.ts';
+import { type BrokerId, type GroupId, groupNumber } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { shortList } from '../../../core/base/text/units.ts';
+import { isVoterIn } from '../../../machines/raft/membership.ts';
+import { consume } from '../../../streams/channel.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { UncertainGroups } from '../../../streams/envelope.ts';
 import type { RaftGroup } from '../raft/raft-group.ts';
 import type { Peers } from '../peers/peers.ts';
 import type { ShardLeaders } from '../shard/placement/shard-leaders.ts';
-import { oncePerTurn, repeat } from '../../streams/repeat.ts';
+import { oncePerTurn, repeat } from '../../../streams/time/repeat.ts';
 
 export interface LostDisks {
   /** The groups in which the broker may have lost what it acknowledged, and so does not vote. Empty if it is not connected. */

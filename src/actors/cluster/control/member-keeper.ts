@@ -3,18 +3,18 @@
 //
 // Invariant: the next step is decided only when the outcome of the last one is known.
 import { merge } from 'rxjs';
-import { unreachable } from '../../core/assert.ts';
-import { encodeControlEntry } from '../../core/control/control-state.ts';
-import type { BrokerId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { type MembersStep, nextMembersStep } from '../../machines/control-members.ts';
-import { isJoint } from '../../machines/raft/membership.ts';
-import { consume } from '../../streams/channel.ts';
-import type { Clock } from '../../streams/clock.ts';
+import { unreachable } from '../../../core/base/assert.ts';
+import { encodeControlEntry } from '../../../core/features/control/control-state.ts';
+import type { BrokerId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { type MembersStep, nextMembersStep } from '../../../machines/control-members.ts';
+import { isJoint } from '../../../machines/raft/membership.ts';
+import { consume } from '../../../streams/channel.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
 import type { RaftStatus } from '../raft/raft-group.ts';
 import type { ControlGroup } from './control-group.ts';
 import type { Peers } from '../peers/peers.ts';
-import { repeat } from '../../streams/repeat.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
 
 export interface MemberKeeperPorts {
   readonly self: BrokerId;

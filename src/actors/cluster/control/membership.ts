@@ -7,9 +7,9 @@
 //      it has stored. Newer members find it, because they have the newer list.
 //   3. A broker has left when it was leaving and a configuration without it is committed, or when the others say so. It records that and stops.
 import { merge } from 'rxjs';
-import type { BrokerId } from '../../core/ids.ts';
-import { consume } from '../../streams/channel.ts';
-import type { IdentityStore } from '../stores/identity.ts';
+import type { BrokerId } from '../../../core/base/ids.ts';
+import { consume } from '../../../streams/channel.ts';
+import type { IdentityStore } from '../../base/stores/identity.ts';
 import type { ControlGroup } from './control-group.ts';
 import type { Peers } from '../peers/peers.ts';
 

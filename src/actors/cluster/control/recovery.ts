@@ -11,20 +11,20 @@
 //   2. The cluster has a new id before a broker of it runs. If the lost brokers come back, both sides refuse each other, so their data is
 //      never mixed. Cursors of the old cluster are refused, too.
 //   3. Every shard has a replica afterwards. A shard without any data on this broker starts empty. A person has to accept that risk.
-import { describeError, VedetteError } from '../../core/errors.ts';
-import { encodeControlEntry } from '../../core/control/control-state.ts';
-import { type BrokerId, type ClusterId, type GroupId, type Millis, shardGroup } from '../../core/ids.ts';
-import type { vedette } from '../../core/proto.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { Random } from '../../streams/random.ts';
-import type { Crc32c } from '../../core/log/log-format.ts';
+import { describeError, VedetteError } from '../../../core/base/errors.ts';
+import { encodeControlEntry } from '../../../core/features/control/control-state.ts';
+import { type BrokerId, type ClusterId, type GroupId, type Millis, shardGroup } from '../../../core/base/ids.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { Random } from '../../../streams/random.ts';
+import type { Crc32c } from '../../../core/data/raft-log/log-format.ts';
 import { type StoredGroup, type SoleVoter, soleVoter } from '../raft/sole-voter.ts';
-import type { Disk } from '../stores/disk.ts';
-import { openBrokerDirectory } from '../stores/broker-directory.ts';
-import { type Founding, holdsIdentity, type RecoverableIdentity } from '../stores/identity.ts';
-import type { BrokerLog } from '../stores/log-store.ts';
-import { holdsLog } from '../stores/log/segment-files.ts';
-import { openSnapshots, type SnapshotStore, type StoredSnapshot } from '../stores/snapshots.ts';
+import type { Disk } from '../../base/stores/disk/disk.ts';
+import { openBrokerDirectory } from '../../base/stores/broker-directory.ts';
+import { type Founding, holdsIdentity, type RecoverableIdentity } from '../../base/stores/identity.ts';
+import type { BrokerLog } from '../../base/stores/log/log-store.ts';
+import { holdsLog } from '../../base/stores/log/segment-files.ts';
+import { openSnapshots, type SnapshotStore, type StoredSnapshot } from '../../base/stores/snapshots/snapshots.ts';
 import { checkFounding } from './founding-settings.ts';
 import { createLayouts } from '../shard/placement/layout.ts';
 

@@ -27,16 +27,16 @@
 //      stopped or cut off sends no pulses either, so it is replaced as quickly as without them.
 //   9. In a large cluster, each heartbeat announces a rest (rests.ts), which does not count as silence. A link rests only if both ends
 //      announce one, which older releases never do, and agree on who leads.
-import { present } from '../../core/assert.ts';
-import { cached } from '../../core/cached.ts';
-import type { BrokerId, GroupId, Millis, Term } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { LinkState, Confirmation } from '../../machines/raft/events.ts';
-import { arrived, normalSilenceMs } from '../../machines/raft/failure-detector.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import type { BrokerHeartbeat } from '../../streams/envelope.ts';
-import type { Random } from '../../streams/random.ts';
-import { alignedDelay } from '../../streams/repeat.ts';
+import { present } from '../../../core/base/assert.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { BrokerId, GroupId, Millis, Term } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { LinkState, Confirmation } from '../../../machines/raft/events.ts';
+import { arrived, normalSilenceMs } from '../../../machines/raft/failure-detector.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
+import type { BrokerHeartbeat } from '../../../streams/envelope.ts';
+import type { Random } from '../../../streams/random.ts';
+import { alignedDelay } from '../../../streams/time/repeat.ts';
 import type { PeerState, RaftGroup } from '../raft/raft-group.ts';
 import {
   heardUntil,

@@ -1,10 +1,10 @@
 // The state and latency of this broker's links to the others, for the HTTP API.
-import type { BrokerId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { consume } from '../../streams/channel.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { repeat } from '../../streams/repeat.ts';
-import type { LinkStatus } from '../api/admin-service.ts';
+import type { BrokerId, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { consume } from '../../../streams/channel.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
+import type { LinkStatus } from '../../base/api/admin-service.ts';
 import type { Peers } from './peers.ts';
 import { isLinked } from './relay.ts';
 import { inTurn } from './rests.ts';

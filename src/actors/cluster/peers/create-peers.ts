@@ -7,10 +7,10 @@
 //   3. Two processes with the same data directory (a copy, or a restart before the end of the old process was noticed) have different
 //      run ids (a random number for each process). The connected one stays as long as it is heard.
 import { Subject } from 'rxjs';
-import { describeError } from '../../core/errors.ts';
-import type { BrokerId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { consume } from '../../streams/channel.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import type { BrokerId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { consume } from '../../../streams/channel.ts';
 import {
   entryBytes,
   type PeerHello,
@@ -18,8 +18,8 @@ import {
   type RaftEnvelope,
   rowBytes,
   type RpcMessage,
-} from '../../streams/envelope.ts';
-import { repeat } from '../../streams/repeat.ts';
+} from '../../../streams/envelope.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
 import { type RefusalReason, refusalFor, PEER_PROTOCOL } from './handshake.ts';
 import { createOutbox } from './outbox.ts';
 import type { Peers, PeersPorts } from './peers.ts';

@@ -1,9 +1,9 @@
 // The handshake between two brokers: each checks the other's hello before it sends anything else. In a hello (streams/envelope.ts),
 // `incarnation` identifies the data directory, `runId` the process, and `founding` the flags with which the cluster was founded.
-import { REQUIRED_FEATURES, unreadable } from '../../core/control/features.ts';
-import type { ErrorCode } from '../../core/errors.ts';
-import type { BrokerId, ClusterId } from '../../core/ids.ts';
-import type { PeerHello } from '../../streams/envelope.ts';
+import { REQUIRED_FEATURES, unreadable } from '../../../core/features/control/features.ts';
+import type { ErrorCode } from '../../../core/base/errors.ts';
+import type { BrokerId, ClusterId } from '../../../core/base/ids.ts';
+import type { PeerHello } from '../../../streams/envelope.ts';
 
 export const PEER_PROTOCOL = 1;
 

@@ -1,8 +1,8 @@
 // What a broker remembers of the heartbeats to and from one peer (broker-heartbeats.ts).
-import type { BrokerId, GroupId, LogIndex, Millis, Term } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { type FailureDetector, newDetector } from '../../machines/raft/failure-detector.ts';
-import type { BrokerHeartbeat, LedGroup } from '../../streams/envelope.ts';
+import type { BrokerId, GroupId, LogIndex, Millis, Term } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { type FailureDetector, newDetector } from '../../../machines/raft/failure-detector.ts';
+import type { BrokerHeartbeat, LedGroup } from '../../../streams/envelope.ts';
 import type { RaftGroup } from '../raft/raft-group.ts';
 import { createRoundTrip, type RoundTrip } from './round-trip.ts';
 

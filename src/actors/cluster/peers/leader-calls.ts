@@ -2,18 +2,18 @@
 //
 //   request ──▶ leader ──▶ done
 //      ▲          │
-//      └─ backoff ┴── unknown or notDone (core/outcome.ts): retry with the current leader
+//      └─ backoff ┴── unknown or notDone (core/data/cluster/outcome.ts): retry with the current leader
 //                     at the deadline, or after a permanent error: unknown if any attempt got no response, otherwise notDone
 //
 // Invariant: the outcome is `notDone` only if no attempt can still be carried out.
-import type { ErrorCode } from '../../core/errors.ts';
-import type { BrokerId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { type NotDone, notDone } from '../../core/outcome.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import type { RpcOutcome, RpcRequest } from '../../streams/envelope.ts';
-import type { Random } from '../../streams/random.ts';
-import { backoffDelay } from '../../streams/backoff.ts';
+import type { ErrorCode } from '../../../core/base/errors.ts';
+import type { BrokerId, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { type NotDone, notDone } from '../../../core/data/cluster/outcome.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
+import type { RpcOutcome, RpcRequest } from '../../../streams/envelope.ts';
+import type { Random } from '../../../streams/random.ts';
+import { backoffDelay } from '../../../streams/time/backoff.ts';
 import type { Rpc } from './rpc.ts';
 
 export interface LeaderCalls {

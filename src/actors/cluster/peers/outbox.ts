@@ -4,9 +4,9 @@
 //   1. Messages leave at the end of the turn, in order: one frame per peer, or several if they exceed limits.peers.frameBytes.
 //   2. At most limits.peers.outboxBytesMax wait for one peer, unless its first message is larger. Messages beyond that are dropped, as a
 //      network may do. The senders retry.
-import type { BrokerId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
+import type { BrokerId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
 
 export interface Outbox<Message> {
   add(to: BrokerId, message: Message): void;

@@ -6,14 +6,14 @@
 //
 //   Only the broker with the lower id dials. The other one knocks: it exchanges hellos, closes the stream, and is then dialled.
 //   If both dialled, each would close the other's stream. Without the knock, the last broker would never learn that it is refused.
-import type { BrokerId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { type PeerLinkEffect, type PeerLinkEvent, peerLinkMachine } from '../../machines/peer-link.ts';
-import { backoffDelay } from '../../streams/backoff.ts';
-import type { Timer } from '../../streams/clock.ts';
-import type { PeerHello, PeerMessage } from '../../streams/envelope.ts';
-import { statePaths } from '../../streams/transition.ts';
-import { type Running, runMachine, type Untimed } from '../../streams/run-machine.ts';
+import type { BrokerId, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { type PeerLinkEffect, type PeerLinkEvent, peerLinkMachine } from '../../../machines/peer-link.ts';
+import { backoffDelay } from '../../../streams/time/backoff.ts';
+import type { Timer } from '../../../streams/time/clock.ts';
+import type { PeerHello, PeerMessage } from '../../../streams/envelope.ts';
+import { statePaths } from '../../../streams/charts/transition.ts';
+import { type Running, runMachine, type Untimed } from '../../../streams/charts/run-machine.ts';
 import { outdatedRefusal, type RefusalReason, refusalFor } from './handshake.ts';
 import type { PeersPorts, PeerView } from './peers.ts';
 import { openPeerStream, type PeerStream, type PeerStreamPorts } from './peer-stream.ts';

@@ -3,8 +3,8 @@
 // Invariants
 //   1. The number of streams without a hello is limited. More are refused at once.
 //   2. The reason for refusing a caller is logged once, not at each attempt.
-import type { PeerHello, PeerMessage } from '../../streams/envelope.ts';
-import type { Wire } from '../../streams/wire.ts';
+import type { PeerHello, PeerMessage } from '../../../streams/envelope.ts';
+import type { Wire } from '../../../streams/wire.ts';
 import type { RefusalReason } from './handshake.ts';
 import type { PeerStream } from './peer-stream.ts';
 import type { AcceptedPeer } from './peers.ts';

@@ -1,8 +1,8 @@
 // Splits the messages of other brokers into one stream for each kind.
 import type { Observable } from 'rxjs';
-import type { BrokerId } from '../../core/ids.ts';
-import { routeBy } from '../../streams/channel.ts';
-import type { PeerMessage } from '../../streams/envelope.ts';
+import type { BrokerId } from '../../../core/base/ids.ts';
+import { routeBy } from '../../../streams/channel.ts';
+import type { PeerMessage } from '../../../streams/envelope.ts';
 
 type Kind = PeerMessage['kind'];
 

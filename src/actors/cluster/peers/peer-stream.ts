@@ -4,12 +4,12 @@
 //   1. After the stream has ended, on either side, no message is received or sent.
 //   2. A stream without a hello ends after a timeout.
 import { Subscription } from 'rxjs';
-import { describeError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { consume } from '../../streams/channel.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { PeerMessage } from '../../streams/envelope.ts';
-import type { Wire } from '../../streams/wire.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { consume } from '../../../streams/channel.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { PeerMessage } from '../../../streams/envelope.ts';
+import type { Wire } from '../../../streams/wire.ts';
 
 export interface PeerStream {
   /** True after the handshake. */

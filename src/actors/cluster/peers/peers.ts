@@ -1,13 +1,13 @@
 // The connections to all other brokers.
 import type { Observable, Subject } from 'rxjs';
-import type { BrokerFeatures } from '../../core/control/features.ts';
-import type { VedetteError } from '../../core/errors.ts';
-import type { BrokerId, ClusterId } from '../../core/ids.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { PeerHello, PeerMessage, RaftEnvelope, RpcMessage } from '../../streams/envelope.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import type { Random } from '../../streams/random.ts';
-import type { Wire } from '../../streams/wire.ts';
+import type { BrokerFeatures } from '../../../core/features/control/features.ts';
+import type { VedetteError } from '../../../core/base/errors.ts';
+import type { BrokerId, ClusterId } from '../../../core/base/ids.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { PeerHello, PeerMessage, RaftEnvelope, RpcMessage } from '../../../streams/envelope.ts';
+import type { Inspector } from '../../../streams/charts/inspector.ts';
+import type { Random } from '../../../streams/random.ts';
+import type { Wire } from '../../../streams/wire.ts';
 
 export interface PeerView {
   readonly id: BrokerId;

@@ -1,6 +1,6 @@
 // Pauses of this process, for example during garbage collection. While it is paused it hears nobody, so that time must not count as
 // silence of the other brokers.
-import type { Millis } from '../../core/ids.ts';
+import type { Millis } from '../../../core/base/ids.ts';
 
 interface Pause {
   readonly endedAt: Millis;

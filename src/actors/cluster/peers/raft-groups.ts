@@ -2,19 +2,19 @@
 //
 //   batches of a peer ─▶ envelopes ─▶ routeBy(group) ─▶ the inbox of each member
 import type { Observable } from 'rxjs';
-import type { BrokerId, GroupId, Millis } from '../../core/ids.ts';
-import { Channel, consume, routeBy } from '../../streams/channel.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { BrokerHeartbeat, RaftEnvelope } from '../../streams/envelope.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import { isVote, type SeenMessage, seenType } from '../../streams/message-log.ts';
-import type { Random } from '../../streams/random.ts';
-import type { RaftMessage } from '../../machines/raft/messages.ts';
+import type { BrokerId, GroupId, Millis } from '../../../core/base/ids.ts';
+import { Channel, consume, routeBy } from '../../../streams/channel.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { BrokerHeartbeat, RaftEnvelope } from '../../../streams/envelope.ts';
+import type { Inspector } from '../../../streams/charts/inspector.ts';
+import { isVote, type SeenMessage, seenType } from '../../../streams/charts/message-log.ts';
+import type { Random } from '../../../streams/random.ts';
+import type { RaftMessage } from '../../../machines/raft/messages.ts';
 import type { RaftGroup, StateMachine } from '../raft/raft-group.ts';
 import type { RaftGroupOptions } from '../raft/options.ts';
 import { createRaftGroup } from '../raft/create-raft-group.ts';
 import type { SnapshotPorts } from '../raft/snapshots/group-snapshots.ts';
-import type { LogStore } from '../stores/log-store.ts';
+import type { LogStore } from '../../base/stores/log/log-store.ts';
 import { type BrokerHeartbeatsPorts, createBrokerHeartbeats, type Fitness } from './broker-heartbeats.ts';
 import type { FromPeer } from './peer-messages.ts';
 

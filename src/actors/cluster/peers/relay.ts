@@ -1,5 +1,5 @@
 // Finds a broker that can forward a message to one that this broker is not connected to. There are at most two hops.
-import type { BrokerId } from '../../core/ids.ts';
+import type { BrokerId } from '../../../core/base/ids.ts';
 import type { PeerView } from './peers.ts';
 
 export function isLinked(views: readonly PeerView[], id: BrokerId): boolean {

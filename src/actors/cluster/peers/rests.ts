@@ -1,5 +1,5 @@
 // Keeps a broker's routine messages about the same in number, however many peers it has. Clusters of up to five brokers are not affected.
-import type { Millis } from '../../core/ids.ts';
+import type { Millis } from '../../../core/base/ids.ts';
 
 /** Between two and three, so that four peers still get every heartbeat. By default, this makes about 50 a second. */
 const HEARTBEATS_PER_INTERVAL = 2.5;

@@ -4,9 +4,9 @@
 // Invariants
 //   1. The estimate is the second longest of the recent samples. So it follows a slow link after two heartbeats, but ignores one pause.
 //   2. Samples halve every HALF_LIFE_INTERVALS. So the estimate comes back when the link does, or when the other broker is gone.
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { arrived, type FailureDetector, newDetector, secondLongestMs } from '../../machines/raft/failure-detector.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { arrived, type FailureDetector, newDetector, secondLongestMs } from '../../../machines/raft/failure-detector.ts';
 
 export interface RoundTrip {
   /** The other broker has answered a heartbeat after this time. */

@@ -10,13 +10,13 @@
 //      because a restarted process starts with the same ids.
 //   4. On slow links, a request gets more time than its caller asked for (`REQUEST_ROUND_TRIPS`). So do rows while this broker is
 //      behind: they are most likely still on their way, and their caller would send them again.
-import type { ControlResult } from '../../core/control/control-sessions.ts';
-import { type BrokerId, type GroupId, type Millis, shardGroup } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { notDone } from '../../core/outcome.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { RequestMessage, RpcMessage, RpcOutcome, RpcRequest } from '../../streams/envelope.ts';
-import { createPending } from '../../streams/pending.ts';
+import type { ControlResult } from '../../../core/features/control/control-sessions.ts';
+import { type BrokerId, type GroupId, type Millis, shardGroup } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { notDone } from '../../../core/data/cluster/outcome.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { RequestMessage, RpcMessage, RpcOutcome, RpcRequest } from '../../../streams/envelope.ts';
+import { createPending } from '../../../streams/pending.ts';
 import type { Fitness } from './broker-heartbeats.ts';
 import type { Peers } from './peers.ts';
 import { isLinked, relayTo } from './relay.ts';

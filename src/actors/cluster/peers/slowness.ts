@@ -1,8 +1,8 @@
 // Judges from the pauses of this process whether it is fit to lead, and whether it can judge the silence of others.
 //
 // Invariant: one or two pauses, however long, mean nothing. A healthy broker has those, too.
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
 
 const { spanMs, pausesMin, slowShare, slowForMs, stallMs, stallingShare, unfitForMs } = limits.slowness;
 

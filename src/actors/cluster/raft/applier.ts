@@ -1,12 +1,12 @@
 // Applies committed entries to the replicated state (`StateMachine` in raft-group.ts): in order, each once, and in small chunks, so that a
 // long catch-up does not block the event loop.
-import { assert } from '../../core/assert.ts';
-import type { GroupId, LogIndex } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
+import { assert } from '../../../core/base/assert.ts';
+import type { GroupId, LogIndex } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
 import { applyTurnsOf } from './apply-turns.ts';
 import type { StateMachine } from './raft-group.ts';
-import type { LogEntry, LogStore } from '../stores/log-store.ts';
+import type { LogEntry, LogStore } from '../../base/stores/log/log-store.ts';
 
 export interface Applier {
   readonly applied: LogIndex;

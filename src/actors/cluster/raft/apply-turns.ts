@@ -1,10 +1,10 @@
 // Shares the time of a turn of the event loop among the groups that apply entries. One frame of a peer may commit a large chunk in each of them.
-import { cached } from '../../core/cached.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { during } from '../../streams/activity.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { oncePerTurn } from '../../streams/repeat.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { during } from '../../../streams/activity.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { oncePerTurn } from '../../../streams/time/repeat.ts';
 
 /** Calls `apply` at once if this turn has time left. Otherwise it does so in a later turn, after those that wait already. */
 type ApplyTurns = (apply: () => void) => void;

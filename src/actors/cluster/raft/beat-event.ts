@@ -1,8 +1,8 @@
 // Builds the event for a leader's heartbeat tick. Followers confirm their leader in the heartbeats of brokers (peers/broker-heartbeats.ts).
-import type { Millis } from '../../core/ids.ts';
-import type { RaftContext } from '../../machines/raft/context.ts';
-import type { RaftEvent, Confirmation } from '../../machines/raft/events.ts';
-import { awaitsReply } from '../../machines/raft/progress.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import type { RaftContext } from '../../../machines/raft/context.ts';
+import type { RaftEvent, Confirmation } from '../../../machines/raft/events.ts';
+import { awaitsReply } from '../../../machines/raft/progress.ts';
 import type { BeatLinks } from './raft-group.ts';
 
 /** Null if there is nothing to decide: the group is idle, and the broker of every follower has recently confirmed this leader. */

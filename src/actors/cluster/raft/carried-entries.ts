@@ -1,9 +1,9 @@
 // Keeps the entries of append messages while the statechart handles the event, which has only their indexes and terms.
-import { assert, present } from '../../core/assert.ts';
-import type { LogIndex } from '../../core/ids.ts';
-import type { Append } from '../../machines/raft/messages.ts';
-import type { CarriedEntry } from '../../streams/envelope.ts';
-import type { LogEntry } from '../stores/log-store.ts';
+import { assert, present } from '../../../core/base/assert.ts';
+import type { LogIndex } from '../../../core/base/ids.ts';
+import type { Append } from '../../../machines/raft/messages.ts';
+import type { CarriedEntry } from '../../../streams/envelope.ts';
+import type { LogEntry } from '../../base/stores/log/log-store.ts';
 
 export interface CarriedEntries {
   /** Keeps the entries for as long as the event exists. */

@@ -1,17 +1,17 @@
 // Carries out the effects of one step of the statechart (the rules are in machines/raft/effects.ts). Writes, messages and the commit wait
 // for the end of the step. It then writes to the log first, because the sender and the applier read the new entries from it. After that it
 // sends the messages, and applies the committed entries.
-import { assert, unreachable } from '../../core/assert.ts';
-import type { VedetteError } from '../../core/errors.ts';
-import type { BrokerId, GroupId, Millis } from '../../core/ids.ts';
-import type { RaftContext } from '../../machines/raft/context.ts';
-import type { RaftEffect } from '../../machines/raft/effects.ts';
-import type { RaftEvent } from '../../machines/raft/events.ts';
-import { lastTerm } from '../../machines/raft/log-view.ts';
-import type { RaftMessage } from '../../machines/raft/messages.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { RaftEnvelope } from '../../streams/envelope.ts';
-import type { LogEntry, LogStore } from '../stores/log-store.ts';
+import { assert, unreachable } from '../../../core/base/assert.ts';
+import type { VedetteError } from '../../../core/base/errors.ts';
+import type { BrokerId, GroupId, Millis } from '../../../core/base/ids.ts';
+import type { RaftContext } from '../../../machines/raft/context.ts';
+import type { RaftEffect } from '../../../machines/raft/effects.ts';
+import type { RaftEvent } from '../../../machines/raft/events.ts';
+import { lastTerm } from '../../../machines/raft/log-view.ts';
+import type { RaftMessage } from '../../../machines/raft/messages.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { RaftEnvelope } from '../../../streams/envelope.ts';
+import type { LogEntry, LogStore } from '../../base/stores/log/log-store.ts';
 import type { Applier } from './applier.ts';
 import type { CarriedEntries } from './carried-entries.ts';
 import type { Changes } from './changes.ts';

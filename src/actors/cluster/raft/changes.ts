@@ -1,8 +1,8 @@
 // Membership changes requested on this broker. Like a proposal, each one ends in exactly one outcome.
-import type { BrokerId, LogIndex, Millis, Term } from '../../core/ids.ts';
-import type { Outcome } from '../../core/outcome.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { createPending, type Settle } from '../../streams/pending.ts';
+import type { BrokerId, LogIndex, Millis, Term } from '../../../core/base/ids.ts';
+import type { Outcome } from '../../../core/data/cluster/outcome.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { createPending, type Settle } from '../../../streams/pending.ts';
 import { type Refusal, refusal } from './refusal.ts';
 
 export interface Changes {

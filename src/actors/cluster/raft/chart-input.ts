@@ -1,9 +1,9 @@
 // The input with which a member's statechart starts: its options and the recovered state.
-import type { BrokerId, GroupId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { RaftInput } from '../../machines/raft/context.ts';
-import type { Random } from '../../streams/random.ts';
-import type { RecoveredGroup } from '../stores/log-store.ts';
+import type { BrokerId, GroupId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { RaftInput } from '../../../machines/raft/context.ts';
+import type { Random } from '../../../streams/random.ts';
+import type { RecoveredGroup } from '../../base/stores/log/log-store.ts';
 import { configurationsFrom } from './configurations.ts';
 import type { RaftGroupOptions } from './options.ts';
 import type { StartPosition } from './start.ts';

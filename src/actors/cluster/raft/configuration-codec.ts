@@ -1,8 +1,8 @@
 // Encodes a configuration as the payload of a log entry: one byte for the format, then a RaftConfiguration.
-import { assert } from '../../core/assert.ts';
-import type { BrokerId } from '../../core/ids.ts';
-import { vedette } from '../../core/proto.ts';
-import type { Configuration } from '../../machines/raft/membership.ts';
+import { assert } from '../../../core/base/assert.ts';
+import type { BrokerId } from '../../../core/base/ids.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import type { Configuration } from '../../../machines/raft/membership.ts';
 
 const FORMAT = 1;
 

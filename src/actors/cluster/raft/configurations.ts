@@ -1,14 +1,14 @@
 // Collects the group's configurations for a member's statechart: from the founding, a snapshot, the log, and append messages.
-import type { BrokerId } from '../../core/ids.ts';
-import type { Append } from '../../machines/raft/messages.ts';
+import type { BrokerId } from '../../../core/base/ids.ts';
+import type { Append } from '../../../machines/raft/messages.ts';
 import {
   type ConfigurationHistory,
   foundedBy,
   type PlacedConfiguration,
   withEntries,
-} from '../../machines/raft/membership.ts';
-import type { CarriedEntry } from '../../streams/envelope.ts';
-import type { ConfigurationEntry } from '../stores/log-store.ts';
+} from '../../../machines/raft/membership.ts';
+import type { CarriedEntry } from '../../../streams/envelope.ts';
+import type { ConfigurationEntry } from '../../base/stores/log/log-store.ts';
 import { decodeConfiguration } from './configuration-codec.ts';
 
 /** Returns the configurations at startup. The snapshot's configuration replaces all earlier ones. */

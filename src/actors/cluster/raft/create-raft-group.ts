@@ -9,19 +9,19 @@
 // effects of a step are collected and carried out at its end: first one write to the log, so that all entries can be read; then
 // the messages; then the committed entries are applied.
 import { BehaviorSubject } from 'rxjs';
-import { unavailable, type VedetteError } from '../../core/errors.ts';
-import type { BrokerId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { replySlackMs } from '../../machines/raft/conditions.ts';
-import type { RaftEffect } from '../../machines/raft/effects.ts';
-import type { LinkState, RaftEvent } from '../../machines/raft/events.ts';
-import { membersOf } from '../../machines/raft/membership.ts';
-import type { RaftMessage } from '../../machines/raft/messages.ts';
-import { raftMachine } from '../../machines/raft/raft-machine.ts';
-import { raftDecisions } from '../../machines/raft/vocabulary.ts';
-import { consume } from '../../streams/channel.ts';
-import type { RaftEnvelope } from '../../streams/envelope.ts';
-import { runMachine } from '../../streams/run-machine.ts';
+import { unavailable, type VedetteError } from '../../../core/base/errors.ts';
+import type { BrokerId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { replySlackMs } from '../../../machines/raft/conditions.ts';
+import type { RaftEffect } from '../../../machines/raft/effects.ts';
+import type { LinkState, RaftEvent } from '../../../machines/raft/events.ts';
+import { membersOf } from '../../../machines/raft/membership.ts';
+import type { RaftMessage } from '../../../machines/raft/messages.ts';
+import { raftMachine } from '../../../machines/raft/raft-machine.ts';
+import { raftDecisions } from '../../../machines/raft/vocabulary.ts';
+import { consume } from '../../../streams/channel.ts';
+import type { RaftEnvelope } from '../../../streams/envelope.ts';
+import { runMachine } from '../../../streams/charts/run-machine.ts';
 import { createApplier } from './applier.ts';
 import { beatEvent } from './beat-event.ts';
 import { createCarriedEntries } from './carried-entries.ts';
@@ -43,7 +43,7 @@ import { statusOf } from './status.ts';
 import { startFrom } from './start.ts';
 import { createTransfers } from './transfers.ts';
 import type { BeatLinks, RaftGroup, RaftGroupPorts, RaftStatus } from './raft-group.ts';
-import type { LogEntry } from '../stores/log-store.ts';
+import type { LogEntry } from '../../base/stores/log/log-store.ts';
 
 const REPLIES: ReadonlySet<RaftMessage['type']> = new Set([
   'preVoteReply',

@@ -5,9 +5,9 @@
 //      disk takes no writes for long, the oldest messages are dropped.
 //   2. An entry is reported as durable only if it was not truncated after its write was requested. Otherwise a later write of the
 //      same index may still be in progress.
-import type { LogIndex, Term } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { RaftEnvelope } from '../../streams/envelope.ts';
+import type { LogIndex, Term } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { RaftEnvelope } from '../../../streams/envelope.ts';
 
 export interface DurableEntry {
   readonly index: LogIndex;

@@ -6,11 +6,11 @@
 //   3. The statechart is told of messages that were shortened to the byte limit, or are larger than their share of the limit for
 //      unacknowledged bytes. Until it has handled a shortened one, later messages to this peer are dropped: they would leave a gap,
 //      and be rejected.
-import type { BrokerId, GroupId, LogIndex } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Append } from '../../machines/raft/messages.ts';
-import type { RaftEnvelope } from '../../streams/envelope.ts';
-import type { LogEntry, LogStore } from '../stores/log-store.ts';
+import type { BrokerId, GroupId, LogIndex } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Append } from '../../../machines/raft/messages.ts';
+import type { RaftEnvelope } from '../../../streams/envelope.ts';
+import type { LogEntry, LogStore } from '../../base/stores/log/log-store.ts';
 
 export interface EntrySender {
   send(message: Append): void;

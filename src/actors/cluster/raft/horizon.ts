@@ -5,8 +5,8 @@
 // Marks record how many bytes were applied by which time. The age of an entry counts from when this member applied it. That is never
 // earlier than its timestamp from the leader, apart from clock differences, so entries whose timestamp is younger than the
 // horizon are kept.
-import type { LogIndex, Millis } from '../../core/ids.ts';
-import type { LogEntry } from '../stores/log-store.ts';
+import type { LogIndex, Millis } from '../../../core/base/ids.ts';
+import type { LogEntry } from '../../base/stores/log/log-store.ts';
 
 export interface Horizon {
   /** Payload bytes applied since the start, with an estimate for overhead. */

@@ -1,9 +1,9 @@
 // Measures the conditions of a member (machines/raft/conditions.ts): the heartbeats between brokers know the round trips, and this file
 // times the member's writes.
-import type { BrokerId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Conditions } from '../../machines/raft/conditions.ts';
-import type { RaftContext } from '../../machines/raft/context.ts';
+import type { BrokerId, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Conditions } from '../../../machines/raft/conditions.ts';
+import type { RaftContext } from '../../../machines/raft/context.ts';
 import type { BeatLinks } from './raft-group.ts';
 
 export interface MeasuredConditions {

@@ -1,9 +1,9 @@
 // Turns a peer's message into an event of the statechart, by adding the time of arrival. Frequent messages are copied key by key: V8
 // copies a spread that follows another key one property at a time, which takes longer than the step itself.
-import type { Millis } from '../../core/ids.ts';
-import type { RaftEvent } from '../../machines/raft/events.ts';
-import type { PlacedConfiguration } from '../../machines/raft/membership.ts';
-import type { Append, AppendReply, Heartbeat, HeartbeatReply, RaftMessage } from '../../machines/raft/messages.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import type { RaftEvent } from '../../../machines/raft/events.ts';
+import type { PlacedConfiguration } from '../../../machines/raft/membership.ts';
+import type { Append, AppendReply, Heartbeat, HeartbeatReply, RaftMessage } from '../../../machines/raft/messages.ts';
 
 export type AppendEvent = RaftEvent & Append;
 

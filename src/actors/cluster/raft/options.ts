@@ -1,6 +1,6 @@
 // The Raft options that a user can change. Unsafe combinations are rejected at startup.
-import { invalidArgument } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
 
 export interface RaftGroupOptions {
   readonly heartbeatMs: Millis;

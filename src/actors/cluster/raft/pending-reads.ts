@@ -1,9 +1,9 @@
 // Reads in progress. Those of one turn of the event loop share a round of heartbeats. Each is answered when its index is applied.
-import { unavailable, VedetteError } from '../../core/errors.ts';
-import type { LogIndex, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { ReadId } from '../../machines/raft/effects.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
+import { unavailable, VedetteError } from '../../../core/base/errors.ts';
+import type { LogIndex, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { ReadId } from '../../../machines/raft/effects.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
 
 type Done = (error: Error | null) => void;
 

@@ -8,12 +8,12 @@
 // Proposals of one turn of the event loop form a batch: one event, one write, and one message per follower, up to a limit. While
 // a batch is in progress, new proposals gather until it is applied, `gatherMs` have passed, or `gatherBytes` are reached. So a
 // single proposal is sent at once, and under load there are few large batches, which cost less than many small ones.
-import { present } from '../../core/assert.ts';
-import type { BrokerId, LogIndex, Millis, Term } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Outcome } from '../../core/outcome.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import { createPending, type Settle } from '../../streams/pending.ts';
+import { present } from '../../../core/base/assert.ts';
+import type { BrokerId, LogIndex, Millis, Term } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Outcome } from '../../../core/data/cluster/outcome.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
+import { createPending, type Settle } from '../../../streams/pending.ts';
 import { type Refusal, refusal } from './refusal.ts';
 
 type Done = (outcome: Outcome<LogIndex>) => void;

@@ -1,15 +1,15 @@
 // A member of a Raft group as the rest of the broker sees it, and the ports that it needs.
 import type { Observable } from 'rxjs';
-import type { BrokerId, GroupId, LogIndex, Millis, Term } from '../../core/ids.ts';
-import type { LinkState, Confirmation } from '../../machines/raft/events.ts';
-import type { Outcome } from '../../core/outcome.ts';
-import type { MembershipTarget, PlacedConfiguration } from '../../machines/raft/membership.ts';
-import type { raftMachine } from '../../machines/raft/raft-machine.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { RaftEnvelope } from '../../streams/envelope.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import type { Random } from '../../streams/random.ts';
-import type { LogEntry, LogStore } from '../stores/log-store.ts';
+import type { BrokerId, GroupId, LogIndex, Millis, Term } from '../../../core/base/ids.ts';
+import type { LinkState, Confirmation } from '../../../machines/raft/events.ts';
+import type { Outcome } from '../../../core/data/cluster/outcome.ts';
+import type { MembershipTarget, PlacedConfiguration } from '../../../machines/raft/membership.ts';
+import type { raftMachine } from '../../../machines/raft/raft-machine.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { RaftEnvelope } from '../../../streams/envelope.ts';
+import type { Inspector } from '../../../streams/charts/inspector.ts';
+import type { Random } from '../../../streams/random.ts';
+import type { LogEntry, LogStore } from '../../base/stores/log/log-store.ts';
 import type { RaftGroupOptions } from './options.ts';
 import type { SnapshotPorts } from './snapshots/group-snapshots.ts';
 

@@ -1,9 +1,9 @@
 // Error codes and messages for proposals and membership changes that a group has refused.
-import type { ErrorCode } from '../../core/errors.ts';
-import type { BrokerId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { type NotDone, notDone } from '../../core/outcome.ts';
-import { sizeText } from '../../core/units.ts';
+import type { ErrorCode } from '../../../core/base/errors.ts';
+import type { BrokerId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { type NotDone, notDone } from '../../../core/data/cluster/outcome.ts';
+import { sizeText } from '../../../core/base/text/units.ts';
 
 const REFUSALS = {
   notLeader: ['UNAVAILABLE', 'this broker does not lead the group'],

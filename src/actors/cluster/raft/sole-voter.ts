@@ -15,11 +15,11 @@
 //   4. If data may be missing that this broker acknowledged or never received, a person has to accept that (`risk`). If the
 //      start of a log is missing, the rest is useless: a shard continues from an older snapshot, or empty. The control group
 //      cannot be recovered then.
-import type { BrokerId, GroupId, LogIndex, Term } from '../../core/ids.ts';
-import { lastTerm, termAt } from '../../machines/raft/log-view.ts';
-import { type Configuration, inForce, isVoterIn, membersOf } from '../../machines/raft/membership.ts';
-import type { LogEntry, LogWrite, RecoveredGroup } from '../stores/log-store.ts';
-import type { SnapshotMeta } from '../stores/snapshots.ts';
+import type { BrokerId, GroupId, LogIndex, Term } from '../../../core/base/ids.ts';
+import { lastTerm, termAt } from '../../../machines/raft/log-view.ts';
+import { type Configuration, inForce, isVoterIn, membersOf } from '../../../machines/raft/membership.ts';
+import type { LogEntry, LogWrite, RecoveredGroup } from '../../base/stores/log/log-store.ts';
+import type { SnapshotMeta } from '../../base/stores/snapshots/snapshots.ts';
 import { encodeConfiguration } from './configuration-codec.ts';
 import { configurationsFrom } from './configurations.ts';
 

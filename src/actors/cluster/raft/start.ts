@@ -11,13 +11,13 @@
 //   2. A log is discarded only if its snapshots are damaged or too old, not if all are missing. Missing files can mean that a directory was
 //      not restored or mounted, which may affect all brokers at once. And there must be other voters, by the newest configuration that is
 //      left: the founders may be long gone.
-import { describeError, NewerFormatError, VedetteError } from '../../core/errors.ts';
-import type { BrokerId, GroupId, LogIndex } from '../../core/ids.ts';
-import { compactThrough, extend, lastTerm, type LogView, termAt } from '../../machines/raft/log-view.ts';
-import { inForce, membersOf, type PlacedConfiguration, votersOf } from '../../machines/raft/membership.ts';
+import { describeError, NewerFormatError, VedetteError } from '../../../core/base/errors.ts';
+import type { BrokerId, GroupId, LogIndex } from '../../../core/base/ids.ts';
+import { compactThrough, extend, lastTerm, type LogView, termAt } from '../../../machines/raft/log-view.ts';
+import { inForce, membersOf, type PlacedConfiguration, votersOf } from '../../../machines/raft/membership.ts';
 import type { SavedState } from './raft-group.ts';
-import type { LogEntry, LogStore, RecoveredGroup } from '../stores/log-store.ts';
-import type { SnapshotStore, StoredSnapshot } from '../stores/snapshots.ts';
+import type { LogEntry, LogStore, RecoveredGroup } from '../../base/stores/log/log-store.ts';
+import type { SnapshotStore, StoredSnapshot } from '../../base/stores/snapshots/snapshots.ts';
 import { configurationsFrom } from './configurations.ts';
 
 /** The state from which a member continues. */

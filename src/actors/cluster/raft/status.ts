@@ -1,9 +1,9 @@
 // Derives the public status of a member from its statechart.
 import type { SnapshotFrom } from 'xstate';
-import { assert } from '../../core/assert.ts';
-import type { LogIndex } from '../../core/ids.ts';
-import { inForce } from '../../machines/raft/membership.ts';
-import type { raftMachine } from '../../machines/raft/raft-machine.ts';
+import { assert } from '../../../core/base/assert.ts';
+import type { LogIndex } from '../../../core/base/ids.ts';
+import { inForce } from '../../../machines/raft/membership.ts';
+import type { raftMachine } from '../../../machines/raft/raft-machine.ts';
 import type { RaftRole, RaftStatus } from './raft-group.ts';
 
 type Snapshot = SnapshotFrom<typeof raftMachine>;

@@ -1,7 +1,7 @@
 // The effects of one step of the statechart, collected until its end.
-import type { LogIndex } from '../../core/ids.ts';
-import type { RaftEffect } from '../../machines/raft/effects.ts';
-import type { LogWrite } from '../stores/log-store.ts';
+import type { LogIndex } from '../../../core/base/ids.ts';
+import type { RaftEffect } from '../../../machines/raft/effects.ts';
+import type { LogWrite } from '../../base/stores/log/log-store.ts';
 
 export type SendParams = Extract<RaftEffect, { type: 'send' }>['params'];
 

@@ -1,9 +1,9 @@
 // Finds the followers that could take over from a leader.
-import type { BrokerId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { RaftContext } from '../../machines/raft/context.ts';
-import { inForce } from '../../machines/raft/membership.ts';
-import type { Random } from '../../streams/random.ts';
+import type { BrokerId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { RaftContext } from '../../../machines/raft/context.ts';
+import { inForce } from '../../../machines/raft/membership.ts';
+import type { Random } from '../../../streams/random.ts';
 import type { BeatLinks } from './raft-group.ts';
 
 type PeerStates = BeatLinks['peers'];

@@ -1,10 +1,10 @@
 // Requests to transfer leadership. Each one ends in exactly one answer. The chart emits `endTransfer` when it refuses or gives up.
 //
 //   request ──▶ chart ──▶ the new member leads: done  ·  `endTransfer`, another member leads, or timeout: error
-import { unavailable, VedetteError } from '../../core/errors.ts';
-import type { BrokerId, GroupId, Millis } from '../../core/ids.ts';
-import type { TransferFailure } from '../../machines/raft/effects.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
+import { unavailable, VedetteError } from '../../../core/base/errors.ts';
+import type { BrokerId, GroupId, Millis } from '../../../core/base/ids.ts';
+import type { TransferFailure } from '../../../machines/raft/effects.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
 
 type Done = (error: Error | null) => void;
 

@@ -5,12 +5,12 @@
 // Invariants
 //   1. Nothing leaves by its age while an older sample waits for its file, because queries would then have to read the log.
 //   2. The clock decides only where a query finds samples. So a wrong one loses nothing, and need not be doubted.
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Work } from '../../core/work.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { repeat } from '../../streams/repeat.ts';
-import { runWork } from '../../streams/run-work.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Work } from '../../../core/base/work.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
+import { runWork } from '../../../streams/run-work.ts';
 import type { SeriesMemory } from './series/series-memory.ts';
 import type { WindowBudget } from './window/window-budget.ts';
 

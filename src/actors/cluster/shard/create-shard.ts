@@ -4,20 +4,20 @@
 //             ▲
 //   propose ─▶ proposer (leader only) ◀─ statecharts of the hosts (leader only) ◀─ heartbeats
 import { type Observable, Subject } from 'rxjs';
-import { describeError, unavailable } from '../../core/errors.ts';
-import type { AppliedEntry } from '../../core/frame.ts';
-import type { BrokerId, HostId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { notDone, type Outcome } from '../../core/outcome.ts';
-import { nextStamp } from '../../core/trusted-time.ts';
-import { MINUTE_MS } from '../../core/units.ts';
-import type { LostTime } from '../../machines/host-session.ts';
-import { consume } from '../../streams/channel.ts';
-import { type Clock, type Timer, timeRange } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
+import { describeError, unavailable } from '../../../core/base/errors.ts';
+import type { AppliedEntry } from '../../../core/data/model/frame.ts';
+import type { BrokerId, HostId, LogIndex, Millis, ShardId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { notDone, type Outcome } from '../../../core/data/cluster/outcome.ts';
+import { nextStamp } from '../../../core/base/trusted-time.ts';
+import { MINUTE_MS } from '../../../core/base/text/units.ts';
+import type { LostTime } from '../../../machines/host-session.ts';
+import { consume } from '../../../streams/channel.ts';
+import { type Clock, type Timer, timeRange } from '../../../streams/time/clock.ts';
+import type { Inspector } from '../../../streams/charts/inspector.ts';
 import type { RaftGroup, Restoring, StateMachine } from '../raft/raft-group.ts';
 import type { Shard } from './shard.ts';
-import type { LogEntry, LogStore } from '../stores/log-store.ts';
+import type { LogEntry, LogStore } from '../../base/stores/log/log-store.ts';
 import { createFigureDeriver, type FigureDeriverPorts } from './hosts/derive-figures.ts';
 import { createRecordDropper, type RecordDropperPorts } from './hosts/drop-records.ts';
 import { createHostStates, type ShardHeartbeats } from './hosts/host-states.ts';

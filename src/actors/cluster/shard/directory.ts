@@ -1,7 +1,7 @@
 // The cluster as this broker knows it: its members, the layout of the shards, their leaders, and a client for each broker.
 import type { Observable } from 'rxjs';
-import type { BrokerId, ClusterId, HostId, Millis, ShardId } from '../../core/ids.ts';
-import type { MonitorClient } from '../api/monitor-client.ts';
+import type { BrokerId, ClusterId, HostId, Millis, ShardId } from '../../../core/base/ids.ts';
+import type { MonitorClient } from '../../base/api/monitor-client.ts';
 import type { ProposalOutcome } from './row-proposal.ts';
 import type { Shard } from './shard.ts';
 
@@ -20,7 +20,7 @@ export interface Directory {
   readonly self: BrokerId;
   /** Null until the cluster is founded. */
   readonly clusterId: ClusterId | null;
-  /** The version of the layout (core/placement.ts). */
+  /** The version of the layout (core/data/cluster/placement.ts). */
   readonly ringVersion: number;
   readonly shardCount: number;
   /** All brokers, including this one, sorted by id. */

@@ -7,16 +7,16 @@
 //   1. A row is not proposed again while an entry with it may still be applied. If an entry takes too long, its callers get `unknown`, but
 //      its rows are remembered until the outcome is certain, or the term has ended.
 //   2. An entry is never larger than the limit of Raft. When it is full, the remaining proposals go into the next one.
-import { assert } from '../../core/assert.ts';
-import type { HostRecord, SampleRecord, Schema } from '../../core/frame.ts';
-import type { BrokerId, HostId, LogIndex, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { type NotDone, notDone, type Outcome } from '../../core/outcome.ts';
-import { apart, finerSizeText } from '../../core/rounding.ts';
-import { labelBytes, seriesBytes } from '../../core/series-codec.ts';
-import { sizeText } from '../../core/units.ts';
-import { nextStamp } from '../../core/trusted-time.ts';
-import { type Clock, type Timer, timeRange } from '../../streams/clock.ts';
+import { assert } from '../../../core/base/assert.ts';
+import type { HostRecord, SampleRecord, Schema } from '../../../core/data/model/frame.ts';
+import type { BrokerId, HostId, LogIndex, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { type NotDone, notDone, type Outcome } from '../../../core/data/cluster/outcome.ts';
+import { apart, finerSizeText } from '../../../core/base/text/rounding.ts';
+import { labelBytes, seriesBytes } from '../../../core/data/model/series-codec.ts';
+import { sizeText } from '../../../core/base/text/units.ts';
+import { nextStamp } from '../../../core/base/trusted-time.ts';
+import { type Clock, type Timer, timeRange } from '../../../streams/time/clock.ts';
 import type { RaftGroup } from '../raft/raft-group.ts';
 import { kindAfter } from './hosts/host-kind.ts';
 import { createHostRecords, type HostUpdate } from './hosts/host-records.ts';

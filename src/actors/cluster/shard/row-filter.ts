@@ -4,9 +4,9 @@
 //   new timestamp                            the whole row is new
 //   known timestamp, same values             nothing is new
 //   known timestamp, other values or series  a row with only these values; each changed value counts as a conflict
-import type { HostRows } from '../../core/frame.ts';
-import type { HostId, Millis } from '../../core/ids.ts';
-import { pack, selectRows, unpack } from '../../core/series-codec.ts';
+import type { HostRows } from '../../../core/data/model/frame.ts';
+import type { HostId, Millis } from '../../../core/base/ids.ts';
+import { pack, selectRows, unpack } from '../../../core/data/model/series-codec.ts';
 import { columnOf, type WritableWindow } from './window/hot-window.ts';
 
 /** The value of a series; NaN if there is none. See `columnOf` for `likely`. */

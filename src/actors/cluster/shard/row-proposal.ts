@@ -1,8 +1,8 @@
 // Rows for the leader of a shard to propose. Between brokers, they are encoded as in rows-codec.ts, with a ShardProposal as the head.
-import type { HostRows, SampleRecord, Schema } from '../../core/frame.ts';
-import type { HostId } from '../../core/ids.ts';
-import type { Outcome } from '../../core/outcome.ts';
-import { vedette } from '../../core/proto.ts';
+import type { HostRows, SampleRecord, Schema } from '../../../core/data/model/frame.ts';
+import type { HostId } from '../../../core/base/ids.ts';
+import type { Outcome } from '../../../core/data/cluster/outcome.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
 import { decodeHead, decodeRecords, encodeRecords } from './rows-codec.ts';
 import { changeToProto, namedSchemaToProto, schemaFromProto } from './schema-codec.ts';
 import type { SchemaCache } from './schemas.ts';

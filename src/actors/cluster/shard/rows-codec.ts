@@ -6,8 +6,8 @@
 //
 // The kinds of a record of samples are numbers that `rows` never has. Release 0.1.0 cannot read such records.
 // Numbers are little-endian. The head includes the series of schemas (schemas.ts) that the reader may not know.
-import type { HostRows, SampleRecord, Schema } from '../../core/frame.ts';
-import type { HostId, Millis } from '../../core/ids.ts';
+import type { HostRows, SampleRecord, Schema } from '../../../core/data/model/frame.ts';
+import type { HostId, Millis } from '../../../core/base/ids.ts';
 
 const RECORD_HEAD_BYTES = 16;
 const ONE_TIME = 0xffff;

@@ -1,11 +1,11 @@
 // Runs the statechart of a row writer (machines/row-writer.ts), with a backoff after failures.
-import { describeError } from '../../core/errors.ts';
-import { type RowWriterEffect, type RowWriterEvent, rowWriterMachine } from '../../machines/row-writer.ts';
-import { type Backoff, backoffDelay } from '../../streams/backoff.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import type { Random } from '../../streams/random.ts';
-import { runMachine } from '../../streams/run-machine.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import { type RowWriterEffect, type RowWriterEvent, rowWriterMachine } from '../../../machines/row-writer.ts';
+import { type Backoff, backoffDelay } from '../../../streams/time/backoff.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
+import type { Inspector } from '../../../streams/charts/inspector.ts';
+import type { Random } from '../../../streams/random.ts';
+import { runMachine } from '../../../streams/charts/run-machine.ts';
 
 export interface RowWriterPorts extends Record<Exclude<RowWriterEffect['type'], 'scheduleRetry'>, () => void> {
   readonly id: string;

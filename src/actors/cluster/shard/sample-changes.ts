@@ -5,10 +5,10 @@
 //
 // Invariant: a result that needs only times before `changedFromMs(mark)` is the same now as it was at `mark()`. The time may be too early,
 // but never too late. Retention and lost files are not seen here: `Reader.hasAll` tells of those.
-import type { AppliedEntry, HostChange, HostRecord } from '../../core/frame.ts';
-import type { HostId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { isImpossible } from '../../core/trusted-time.ts';
+import type { AppliedEntry, HostChange, HostRecord } from '../../../core/data/model/frame.ts';
+import type { HostId, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { isImpossible } from '../../../core/base/trusted-time.ts';
 import type { Shard } from './shard.ts';
 
 export interface SampleChanges {
@@ -46,7 +46,7 @@ export function createChangeRecorder({ window, series, hosts: records }: Recorde
   const note = (time: Millis): void => void (recentMs = Math.min(recentMs, time));
   const newestRow = (host: HostId): Millis => window.newest(host) ?? EVERYTHING;
   const newestSample = (host: HostId): Millis => series().hosts.get(host)?.newest ?? EVERYTHING;
-  /** Where the series of a silent host end depends on its state and on its next row (core/promql/staleness.ts). */
+  /** Where the series of a silent host end depends on its state and on its next row (core/data/promql/staleness.ts). */
   const silentFrom = (host: HostId): Millis => Math.max(newestRow(host), newestSample(host));
 
   return {

@@ -1,12 +1,12 @@
 // Schemas in proposals, log entries and snapshots (SchemaSeries in log.proto). One that has a `change` is written as that if the reader knows
 // its base.
-import { cached } from '../../core/cached.ts';
-import type { InternSchema } from '../../core/frame-check.ts';
-import type { Schema, SchemaChange, SeriesDefinition } from '../../core/frame.ts';
-import { limits } from '../../core/limits.ts';
-import { vedette } from '../../core/proto.ts';
-import { applyRuns, lengthOfRuns } from '../../core/schema-change.ts';
-import { seriesBytes, seriesFromProto, seriesToProto } from '../../core/series-codec.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { InternSchema } from '../../../core/data/model/frame-check.ts';
+import type { Schema, SchemaChange, SeriesDefinition } from '../../../core/data/model/frame.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import { applyRuns, lengthOfRuns } from '../../../core/data/model/schema-change.ts';
+import { seriesBytes, seriesFromProto, seriesToProto } from '../../../core/data/model/series-codec.ts';
 import { asBuffer, UnknownSchema } from './rows-codec.ts';
 
 /** The change of a schema if `isKnown` says that the reader has its base. */

@@ -7,12 +7,12 @@
 //
 // Invariant: a replica that applies an entry knows its schemas. The leader leaves out the series only if one of the last `recentEntries`
 // applied entries used the schema, and replicas remember schemas for at least twice as many entries.
-import { assert } from '../../core/assert.ts';
-import type { Schema, SchemaChange, SeriesDefinition } from '../../core/frame.ts';
-import type { LogIndex, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { vedette } from '../../core/proto.ts';
-import { applyRuns } from '../../core/schema-change.ts';
+import { assert } from '../../../core/base/assert.ts';
+import type { Schema, SchemaChange, SeriesDefinition } from '../../../core/data/model/frame.ts';
+import type { LogIndex, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import { applyRuns } from '../../../core/data/model/schema-change.ts';
 import { definitionsIn, schemaToProto } from './schema-codec.ts';
 import { type SchemaCache, schemaOf, SeriesList } from './schemas.ts';
 

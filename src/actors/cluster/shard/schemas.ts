@@ -1,14 +1,14 @@
 // A schema is the list of series of a host's rows, identified by a hash of its content. Hosts with the same series share one schema, and
 // schemas with some equal series share their definitions.
-import { remembered } from '../../core/cached.ts';
-import type { InternSchema } from '../../core/frame-check.ts';
-import type { Schema, SchemaChange, SeriesDefinition } from '../../core/frame.ts';
-import { limits } from '../../core/limits.ts';
-import { seriesKey } from '../../core/names.ts';
-import { DefinitionPool, type PooledDefinition } from '../../core/series/definition-pool.ts';
-import { seriesBytes } from '../../core/series-codec.ts';
-import { sharedText } from '../../core/shared-text.ts';
-import { hashOf } from './schema-hash.ts';
+import { remembered } from '../../../core/base/cached.ts';
+import type { InternSchema } from '../../../core/data/model/frame-check.ts';
+import type { Schema, SchemaChange, SeriesDefinition } from '../../../core/data/model/frame.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { seriesKey } from '../../../core/data/model/names.ts';
+import { DefinitionPool, type PooledDefinition } from '../../../core/data/series/definition-pool.ts';
+import { seriesBytes } from '../../../core/data/model/series-codec.ts';
+import { sharedText } from '../../../core/base/text/shared-text.ts';
+import { hashOf } from '../../base/stores/schema-hash.ts';
 
 const keyOf = remembered((definition: SeriesDefinition) => sharedText(seriesKey(definition)));
 

@@ -1,11 +1,11 @@
 // The entries in the log of a shard: | format (1 byte) | rows as in rows-codec.ts, with a ShardEntry as the head |
-import { assert } from '../../core/assert.ts';
-import type { InternSchema } from '../../core/frame-check.ts';
-import type { AppliedEntry, HostChange, HostRows, SampleRecord, Schema } from '../../core/frame.ts';
-import { hostFromProto, hostToProto } from '../../core/host-codec.ts';
-import type { HostId, LogIndex, Millis } from '../../core/ids.ts';
-import { vedette } from '../../core/proto.ts';
-import { seriesBytes } from '../../core/series-codec.ts';
+import { assert } from '../../../core/base/assert.ts';
+import type { InternSchema } from '../../../core/data/model/frame-check.ts';
+import type { AppliedEntry, HostChange, HostRows, SampleRecord, Schema } from '../../../core/data/model/frame.ts';
+import { hostFromProto, hostToProto } from '../../../core/data/model/host-codec.ts';
+import type { HostId, LogIndex, Millis } from '../../../core/base/ids.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import { seriesBytes } from '../../../core/data/model/series-codec.ts';
 import { decodeHead, decodeRecords, encodeRecords, recordBytes, sampleRecordBytes } from './rows-codec.ts';
 import { changeBytes, changeToProto, namedSchemaToProto, schemaFromProto, usableChange } from './schema-codec.ts';
 import type { SchemaTable } from './schema-table.ts';

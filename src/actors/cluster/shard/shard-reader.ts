@@ -9,10 +9,10 @@
 // Invariants
 //   1. Every entry after the position is returned once, in order, or is part of a gap that is returned first.
 //   2. Entries without rows or host records are skipped, except for changes of the replicas if the reader asks for them.
-import type { AppliedEntry } from '../../core/frame.ts';
-import type { LogIndex, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
+import type { AppliedEntry } from '../../../core/data/model/frame.ts';
+import type { LogIndex, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
 import type { Shard } from './shard.ts';
 import type { Tail } from './window/tail.ts';
 

@@ -1,8 +1,8 @@
 // Creates readers for the shards of this broker. All readers of a shard share one copy of its newest entries. New entries are announced
 // together every few milliseconds.
-import type { ShardId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
+import type { ShardId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
 import type { Directory } from './directory.ts';
 import { type ReaderPorts, ShardReader } from './shard-reader.ts';
 import { Tail } from './window/tail.ts';

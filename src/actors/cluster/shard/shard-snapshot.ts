@@ -4,16 +4,16 @@
 //
 // Invariant: a snapshot has the state at the moment when it was started, even if entries are applied while it is written. Records and
 // schemas are never changed, only replaced, and rows that were added later are left out.
-import { assert } from '../../core/assert.ts';
-import { refuseNewerFormat } from '../../core/errors.ts';
-import type { InternSchema } from '../../core/frame-check.ts';
-import type { HostRecord, HostRows, Schema, SchemaChange } from '../../core/frame.ts';
-import { hostFromProto, hostToProto } from '../../core/host-codec.ts';
-import { jobBytes } from '../../core/host-jobs.ts';
-import type { HostId, Millis } from '../../core/ids.ts';
-import { vedette } from '../../core/proto.ts';
-import { seriesBytes } from '../../core/series-codec.ts';
-import { serviceBytes } from '../../core/services/host-service.ts';
+import { assert } from '../../../core/base/assert.ts';
+import { refuseNewerFormat } from '../../../core/base/errors.ts';
+import type { InternSchema } from '../../../core/data/model/frame-check.ts';
+import type { HostRecord, HostRows, Schema, SchemaChange } from '../../../core/data/model/frame.ts';
+import { hostFromProto, hostToProto } from '../../../core/data/model/host-codec.ts';
+import { jobBytes } from '../../../core/data/model/host-jobs.ts';
+import type { HostId, Millis } from '../../../core/base/ids.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import { seriesBytes } from '../../../core/data/model/series-codec.ts';
+import { serviceBytes } from '../../../core/data/model/host-service.ts';
 import type { CapturedHost, WritableWindow } from './window/hot-window.ts';
 import { decodeHead, decodeRecords, encodeRecords, recordBytes } from './rows-codec.ts';
 import { changeBytes, changeToProto, schemaFromProto, schemaToProto, usableChange } from './schema-codec.ts';

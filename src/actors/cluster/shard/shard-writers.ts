@@ -1,8 +1,8 @@
 // Copies the rows of all shards that this broker leads to another system, such as Redis. Each shard has a writer while this broker leads it.
-import type { ClusterId, Millis, ShardId, Term } from '../../core/ids.ts';
-import { consume } from '../../streams/channel.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { repeat } from '../../streams/repeat.ts';
+import type { ClusterId, Millis, ShardId, Term } from '../../../core/base/ids.ts';
+import { consume } from '../../../streams/channel.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
 import type { Directory } from './directory.ts';
 import type { ShardReaders } from './shard-readers.ts';
 import type { Shard } from './shard.ts';

@@ -1,9 +1,9 @@
 // A replica of one shard on this broker: its recent rows in memory (the window) and its hosts. Entries are applied when they are committed,
 // so reads return only committed data.
 import type { Observable } from 'rxjs';
-import type { AppliedEntry, HostRecord, Schema, SeriesDefinition } from '../../core/frame.ts';
-import type { HostId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
-import type { Outcome } from '../../core/outcome.ts';
+import type { AppliedEntry, HostRecord, Schema, SeriesDefinition } from '../../../core/data/model/frame.ts';
+import type { HostId, LogIndex, Millis, ShardId } from '../../../core/base/ids.ts';
+import type { Outcome } from '../../../core/data/cluster/outcome.ts';
 import type { RaftGroup } from '../raft/raft-group.ts';
 import type { ProposalOutcome, RowProposal } from './row-proposal.ts';
 import type { SampleChanges } from './sample-changes.ts';

@@ -1,9 +1,9 @@
 // Divides a broker's memory between the rows of agents and the series of other programs. Each may take what the other does not use, and is
 // sure of half.
-import { limits } from '../../core/limits.ts';
-import { apart, finerSizeText } from '../../core/rounding.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { repeat } from '../../streams/repeat.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { apart, finerSizeText } from '../../../core/base/text/rounding.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
 import type { SchemaCache } from './schemas.ts';
 import { SeriesMemory } from './series/series-memory.ts';
 import { createWindowBudget, type WindowBudget } from './window/window-budget.ts';

@@ -2,9 +2,9 @@
 // brokers agree on it without a message. If their clocks differ, rows wait for one more tick at most.
 //
 //   rows gather at each broker ─▶ `forward`: one message to each leader ─▶ `propose`: one entry for each shard, in one write
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
 
 const { everyMs, forwardAtMs, proposeAfterMs, onForMs } = limits.tick;
 const PHASES = { forward: forwardAtMs, propose: forwardAtMs + proposeAfterMs } as const;

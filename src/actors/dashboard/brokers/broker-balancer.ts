@@ -3,7 +3,7 @@
 //
 // This is nginx's smooth weighted round robin: in each turn every broker's credit grows by its weight, and the broker with the most credit is
 // chosen and pays the sum of all weights.
-import type { Millis } from '../../core/ids.ts';
+import type { Millis } from '../../../core/base/ids.ts';
 
 export interface BrokerBalancer {
   /** All addresses, in the order in which to ask them. Counts as a turn of the first one. */

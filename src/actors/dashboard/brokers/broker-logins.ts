@@ -1,11 +1,11 @@
 // The part of logins for which a dashboard needs a broker: it uses up links, ends logins, and reports which tokens are in use.
-import { unavailable } from '../../core/errors.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { createUseReporter } from '../access/last-use.ts';
-import { findToken, idIn, type Tokens } from '../access/tokens.ts';
-import type { Json } from '../api/table/json.ts';
-import { type RouteKey, splitKey } from '../api/table/routes.ts';
-import type { AskBrokers } from './cluster-routes.ts';
+import { unavailable } from '../../../core/base/errors.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { createUseReporter } from '../../cluster/access/last-use.ts';
+import { findToken, idIn, type Tokens } from '../../cluster/access/tokens.ts';
+import type { Json } from '../../base/api/table/json.ts';
+import { type RouteKey, splitKey } from '../../base/api/table/routes.ts';
+import type { AskBrokers } from '../cluster-routes.ts';
 
 /** Promises reject if the brokers cannot do it now. */
 export interface BrokerLogins {

@@ -1,8 +1,8 @@
 // Asks a broker for its statecharts, and those of its agents, over HTTP.
-import { VedetteError } from '../../core/errors.ts';
-import type { FetchJson } from './cluster-routes.ts';
-import type { OtherProcess } from '../inspector/machine-questions.ts';
-import { pathOf } from '../inspector/machine-routes.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import type { FetchJson } from '../cluster-routes.ts';
+import type { OtherProcess } from '../../base/inspector/machine-questions.ts';
+import { pathOf } from '../../base/inspector/machine-routes.ts';
 
 const OK = 200;
 const NOT_FOUND = 404;

@@ -3,22 +3,22 @@
 //
 //   call ──▶ a broker ──slow, or an error that only it may have──▶ the next broker … ──all failed quickly──▶ wait, then try all once more
 import { tap } from 'rxjs';
-import { describeError, type ErrorCode, VedetteError } from '../../core/errors.ts';
-import { createHistogram, type Histogram } from '../../core/histogram.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { vedette } from '../../core/proto.ts';
-import { backoffDelay } from '../../streams/backoff.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { poll } from '../../streams/poll.ts';
-import type { Random } from '../../streams/random.ts';
-import type { Source } from '../../streams/sink.ts';
-import type { MonitorClient } from '../api/monitor-client.ts';
-import type { PoolCallOptions } from '../api/query-client.ts';
-import { checkLabelsApplied } from '../subscriptions/request.ts';
+import { describeError, type ErrorCode, VedetteError } from '../../../core/base/errors.ts';
+import { createHistogram, type Histogram } from '../../../core/data/model/histogram.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import { backoffDelay } from '../../../streams/time/backoff.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { poll } from '../../../streams/time/poll.ts';
+import type { Random } from '../../../streams/random.ts';
+import type { Source } from '../../../streams/sink.ts';
+import type { MonitorClient } from '../../base/api/monitor-client.ts';
+import type { PoolCallOptions } from '../../base/api/query-client.ts';
+import { checkLabelsApplied } from '../../query/subscriptions/request.ts';
 import { createBrokerBalancer } from './broker-balancer.ts';
 import { firstAnswer, isTimeout } from './first-answer.ts';
-import { sleep } from '../../streams/sleep.ts';
+import { sleep } from '../../../streams/time/sleep.ts';
 
 export interface KnownBroker {
   readonly id: string;

@@ -1,9 +1,9 @@
 // Sends a request to several candidates in turn, until one responds. The next one is tried when one fails or is slow (a hedged request). The
 // first response counts, so a candidate that hangs costs only a moment. The other requests are then cancelled.
-import { describeError, VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import { callerLeft, whenAborted } from '../../streams/run-work.ts';
+import { describeError, VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
+import { callerLeft, whenAborted } from '../../../streams/run-work.ts';
 
 export interface FirstAnswerOptions<Candidate> {
   readonly clock: Clock;

@@ -1,6 +1,6 @@
 // Some requests create something new each time. If one may have reached a broker, it must not be sent to another.
-import { describeError, VedetteError } from '../../core/errors.ts';
-import { entryOf, type RouteKey } from '../api/table/routes.ts';
+import { describeError, VedetteError } from '../../../core/base/errors.ts';
+import { entryOf, type RouteKey } from '../../base/api/table/routes.ts';
 
 /**
  * Returns the error for the user if a failed request may have created something; null if the next broker can be tried.

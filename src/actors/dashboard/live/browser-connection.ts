@@ -1,6 +1,6 @@
 // A connection from a browser or another program to the dashboard.
 import type { Observable } from 'rxjs';
-import type { Access } from '../api/caller.ts';
+import type { Access } from '../../base/api/caller.ts';
 
 export interface BrowserConnection {
   /** Received messages: text as strings, binary as bytes. Fails if the connection breaks. */

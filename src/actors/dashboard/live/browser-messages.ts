@@ -1,8 +1,8 @@
 // Parses the messages of browsers on the WebSocket. docs/protocol.md describes them.
 import { z } from 'zod';
-import { errorJson, invalidArgument } from '../../core/errors.ts';
-import { checkJsonSize } from '../../core/json-size.ts';
-import { limits } from '../../core/limits.ts';
+import { errorJson, invalidArgument } from '../../../core/base/errors.ts';
+import { checkJsonSize } from '../../../core/base/text/json-size.ts';
+import { limits } from '../../../core/base/limits.ts';
 
 /** With this subprotocol, data is sent in binary messages (docs/protocol.md). */
 export const BINARY_SUBPROTOCOL = 'vedette.v1.proto';

@@ -1,13 +1,13 @@
 // The WebSocket of one browser, with its subscriptions by id. The response to an invalid message is an error. After too many in a row, the
 // connection is closed.
-import { describeError, invalidArgument, VedetteError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import type { Random } from '../../streams/random.ts';
-import { WEBSOCKET_ACCESS } from '../access/rules.ts';
+import { describeError, invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { Inspector } from '../../../streams/charts/inspector.ts';
+import type { Random } from '../../../streams/random.ts';
+import { WEBSOCKET_ACCESS } from '../../cluster/access/rules.ts';
 import type { BrowserConnection } from './browser-connection.ts';
-import type { BrokerPool } from './broker-pool.ts';
+import type { BrokerPool } from '../brokers/broker-pool.ts';
 import {
   BINARY_SUBPROTOCOL,
   type BrowserMessage,

@@ -6,8 +6,8 @@
 //
 // Invariant: before a cursor is sent, the newest row of each host up to there has been sent on the stream. So a client that continues from a cursor
 // misses nothing, even if datagrams were lost.
-import { limits } from '../../core/limits.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
 import { cursorBody, type LiveRow, type Push } from './push.ts';
 
 export interface DatagramRowsPorts {

@@ -6,11 +6,11 @@
 //   viewer ──┘
 //
 // A live query starts with its first viewer and ends with the last.
-import { errorJson, invalidArgument, VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { lacksData } from '../../core/promql/warnings.ts';
-import { poll } from '../../streams/poll.ts';
+import { errorJson, invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { lacksData } from '../../../core/data/promql/warnings.ts';
+import { poll } from '../../../streams/time/poll.ts';
 import { errorMessage, type LiveMessage } from './browser-messages.ts';
 import { questionOf, type QuestionPorts, wasEvaluated } from './live-questions.ts';
 import type { ViewerSubscription } from './viewer-subscription.ts';

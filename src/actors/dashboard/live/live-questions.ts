@@ -1,14 +1,14 @@
 // The question that each kind of live query asks the brokers.
 //
 // Viewers of all roles share the answers. So a question never has a caller's token, and asks only for what the role `viewer` may see.
-import { type ErrorCode, invalidArgument, unavailable, VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { splitSelectors } from '../../core/names.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { QueryPool } from '../api/query-client.ts';
-import type { Json } from '../api/table/json.ts';
-import { askPrometheus } from '../promql/prometheus-routes.ts';
+import { type ErrorCode, invalidArgument, unavailable, VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { splitSelectors } from '../../../core/data/model/names.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { QueryPool } from '../../base/api/query-client.ts';
+import type { Json } from '../../base/api/table/json.ts';
+import { askPrometheus } from '../../query/promql/prometheus-routes.ts';
 import {
   aggregateJson,
   askAggregate,
@@ -16,11 +16,11 @@ import {
   topKJson,
   unusedLabels,
   warningsJson,
-} from '../queries/aggregate-routes.ts';
-import { respelled } from '../queries/name-warnings.ts';
-import { toTimestamp } from '../queries/timestamps.ts';
+} from '../../query/queries/aggregate-routes.ts';
+import { respelled } from '../../query/queries/name-warnings.ts';
+import { toTimestamp } from '../../query/queries/timestamps.ts';
 import type { AggregateMessage, LiveMessage, PromqlMessage } from './browser-messages.ts';
-import type { AskBrokers } from './cluster-routes.ts';
+import type { AskBrokers } from '../cluster-routes.ts';
 import { createNameCheck } from './unknown-metrics.ts';
 
 export interface QuestionPorts {

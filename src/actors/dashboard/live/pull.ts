@@ -6,14 +6,14 @@
 // Invariants
 //   1. A pull needs nothing from an earlier one, so each may go to another dashboard.
 //   2. Each data message has a cursor that covers it and nothing later. So an answer may end after any of them, and nothing is lost.
-import { errorJson, invalidArgument } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import type { vedette } from '../../core/proto.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { whenAborted } from '../../streams/run-work.ts';
-import type { Route } from '../api/http-route.ts';
-import { relayRoute } from '../api/route.ts';
-import type { BrokerPool } from './broker-pool.ts';
+import { errorJson, invalidArgument } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { whenAborted } from '../../../streams/run-work.ts';
+import type { Route } from '../../base/api/http-route.ts';
+import { relayRoute } from '../../base/api/route.ts';
+import type { BrokerPool } from '../brokers/broker-pool.ts';
 import { type LiveMessage, parseBrowserMessage, type SubscribeMessage } from './browser-messages.ts';
 import { type LiveQueries, messageOf } from './live-queries.ts';
 import { createPushWriter } from './push.ts';

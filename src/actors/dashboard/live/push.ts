@@ -4,8 +4,8 @@
 //   binary: | n (1 byte) | subscription id (n bytes, UTF-8) | SubscribeResponse |
 //   JSON:   {"op":"data","id":"s1",  "cursor":…,"frames":[…],"events":[…],"conflatedRows":0}
 //           └──────── head ────────┘ └─────────────────────── body ────────────────────────┘
-import { present } from '../../core/assert.ts';
-import { vedette } from '../../core/proto.ts';
+import { present } from '../../../core/base/assert.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
 
 type Response = vedette.v1.SubscribeResponse;
 

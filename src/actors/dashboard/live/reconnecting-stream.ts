@@ -1,15 +1,15 @@
 // A stream that continues when its source breaks or ends, or the first message does not come in time: it opens another source, at the last
 // position. The chart (machines/viewer-subscription.ts) decides when.
 import type { Subscription } from 'rxjs';
-import { VedetteError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { type ViewerEffect, type ViewerEvent, viewerSubscriptionMachine } from '../../machines/viewer-subscription.ts';
-import { nextTargetDelay } from '../../streams/backoff.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import type { Random } from '../../streams/random.ts';
-import { runMachine } from '../../streams/run-machine.ts';
-import type { Source } from '../../streams/sink.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { type ViewerEffect, type ViewerEvent, viewerSubscriptionMachine } from '../../../machines/viewer-subscription.ts';
+import { nextTargetDelay } from '../../../streams/time/backoff.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
+import type { Inspector } from '../../../streams/charts/inspector.ts';
+import type { Random } from '../../../streams/random.ts';
+import { runMachine } from '../../../streams/charts/run-machine.ts';
+import type { Source } from '../../../streams/sink.ts';
 
 export interface ReconnectingStreamPorts<T> {
   readonly machineId: string;

@@ -1,11 +1,11 @@
 // Reads a shared stream for one viewer (a subscription of a browser), at the viewer's pace. shared-streams.ts has a picture.
 import { type Observable, Subject, type Subscription } from 'rxjs';
-import type { VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { vedette } from '../../core/proto.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { Source } from '../../streams/sink.ts';
+import type { VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { Source } from '../../../streams/sink.ts';
 import type { Push, PushWriter } from './push.ts';
 import type { StreamStart, SharedStream } from './shared-streams.ts';
 

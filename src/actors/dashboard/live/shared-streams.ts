@@ -12,15 +12,15 @@
 //   1. A viewer gets everything after its cursor once, in order, except the rows that a broker leaves out with `latest`. Its own stream
 //      ends exactly where it continues with the shared one.
 //   2. A slow viewer never delays the shared stream. Messages are removed whether all viewers have read them or not.
-import type { VedetteError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { vedette } from '../../core/proto.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import type { Random } from '../../streams/random.ts';
-import type { Source } from '../../streams/sink.ts';
-import { selectionKey } from '../subscriptions/selection.ts';
-import type { BrokerPool } from './broker-pool.ts';
+import type { VedetteError } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { Inspector } from '../../../streams/charts/inspector.ts';
+import type { Random } from '../../../streams/random.ts';
+import type { Source } from '../../../streams/sink.ts';
+import { selectionKey } from '../../query/subscriptions/selection.ts';
+import type { BrokerPool } from '../brokers/broker-pool.ts';
 import type { SubscribeMessage } from './browser-messages.ts';
 import { type ReconnectingStream, openReconnectingStream } from './reconnecting-stream.ts';
 import { createPushWriter, type Push, type PushWriter } from './push.ts';

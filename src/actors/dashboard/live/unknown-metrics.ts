@@ -1,13 +1,13 @@
 // Names the metrics of a live PromQL query that nobody reports. Without that, a typo looks like a calm system.
-import { remembered } from '../../core/cached.ts';
-import { limits } from '../../core/limits.ts';
-import { nearestMetric } from '../../core/nearest-metric.ts';
-import { parsePromql } from '../../core/promql/parse.ts';
-import { selectorsIn } from '../../core/promql/syntax.ts';
-import { NOT_REPORTED } from '../../core/promql/warnings.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { QueryPool } from '../api/query-client.ts';
-import { askPrometheus } from '../promql/prometheus-routes.ts';
+import { remembered } from '../../../core/base/cached.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { nearestMetric } from '../../../core/data/model/nearest-metric.ts';
+import { parsePromql } from '../../../core/data/promql/parse.ts';
+import { selectorsIn } from '../../../core/data/promql/syntax.ts';
+import { NOT_REPORTED } from '../../../core/data/promql/warnings.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { QueryPool } from '../../base/api/query-client.ts';
+import { askPrometheus } from '../../query/promql/prometheus-routes.ts';
 
 interface Ports {
   readonly pool: QueryPool;

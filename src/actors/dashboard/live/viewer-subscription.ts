@@ -1,11 +1,11 @@
 // One subscription of a browser: writes the messages of a shared stream to the browser's socket, and remembers the last cursor.
-import type { VedetteError } from '../../core/errors.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import type { Random } from '../../streams/random.ts';
-import { streamWarnings } from '../subscriptions/stream-warnings.ts';
+import type { VedetteError } from '../../../core/base/errors.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { Inspector } from '../../../streams/charts/inspector.ts';
+import type { Random } from '../../../streams/random.ts';
+import { streamWarnings } from '../../query/subscriptions/stream-warnings.ts';
 import type { BrowserConnection } from './browser-connection.ts';
-import type { BrokerPool } from './broker-pool.ts';
+import type { BrokerPool } from '../brokers/broker-pool.ts';
 import { errorMessage, type SubscribeMessage, type UpdateMessage } from './browser-messages.ts';
 import { DatagramRows } from './datagram-rows.ts';
 import { openReconnectingStream } from './reconnecting-stream.ts';

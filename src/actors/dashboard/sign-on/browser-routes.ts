@@ -1,15 +1,15 @@
 // The part of a dashboard in single sign-on (openid.ts): it redirects the browser, and sets its cookies.
-import { cached } from '../../core/cached.ts';
-import { describeError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { problemOf, refusal } from '../../core/sign-on/roles.ts';
-import { toUrl } from '../../core/url.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { withBudget } from '../../streams/warning-budget.ts';
-import { type Headers, sessionCookie } from '../access/token-header.ts';
-import type { Reply, Route } from '../api/http-route.ts';
-import { route } from '../api/route.ts';
-import { goTo, ownPath } from '../dashboard/login-routes.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { problemOf, refusal } from '../../../core/features/sign-on/roles.ts';
+import { toUrl } from '../../../core/base/net/url.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { withBudget } from '../../../streams/warning-budget.ts';
+import { type Headers, sessionCookie } from '../../cluster/access/token-header.ts';
+import type { Reply, Route } from '../../base/api/http-route.ts';
+import { route } from '../../base/api/route.ts';
+import { goTo, ownPath } from '../login-routes.ts';
 import type { SignOnClient } from './sign-on-client.ts';
 
 export interface BrowserPorts {

@@ -8,11 +8,11 @@
 // 2. State and nonce are hashes of the verifier. Whoever has only seen the addresses cannot make the cookie that fits them.
 // 3. Only brokers know the client's secret, and talk to the provider. A dashboard cannot make up a login.
 // 4. Nothing but a new login waits for the provider.
-import type { Fields } from '../../core/control/document-kind.ts';
-import type { Provider } from '../../core/sign-on/provider.ts';
-import type { Json } from '../api/table/json.ts';
+import type { Fields } from '../../../core/features/control/document-kind.ts';
+import type { Provider } from '../../../core/features/sign-on/provider.ts';
+import type { Json } from '../../base/api/table/json.ts';
 
-/** The promises reject with a `refusal` (core/sign-on/roles.ts). */
+/** The promises reject with a `refusal` (core/features/sign-on/roles.ts). */
 export interface OpenId {
   start(provider: Provider, redirectUri: string): Promise<Json<'LoginAttempt'>>;
   /** `claims` has those of the ID token, and of UserInfo. */

@@ -1,14 +1,14 @@
 // A dashboard's requests to the brokers for the steps of a login. A code can be redeemed only once, so a step cannot be sent to several
 // brokers. Instead, a quick question first finds one that answers and is in touch with a leader.
-import { unavailable, VedetteError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { sleep } from '../../streams/sleep.ts';
-import { findToken, type Tokens } from '../access/tokens.ts';
-import type { Body, Json } from '../api/table/json.ts';
-import type { BrokerPool } from '../dashboard/broker-pool.ts';
-import type { ChangeRequest, FetchJson } from '../dashboard/cluster-routes.ts';
-import { firstAnswer } from '../dashboard/first-answer.ts';
+import { unavailable, VedetteError } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { sleep } from '../../../streams/time/sleep.ts';
+import { findToken, type Tokens } from '../../cluster/access/tokens.ts';
+import type { Body, Json } from '../../base/api/table/json.ts';
+import type { BrokerPool } from '../brokers/broker-pool.ts';
+import type { ChangeRequest, FetchJson } from '../cluster-routes.ts';
+import { firstAnswer } from '../brokers/first-answer.ts';
 
 export interface SignOnClient {
   options(): Promise<Json<'LoginOptions'>>;

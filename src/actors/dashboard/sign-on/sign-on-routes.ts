@@ -1,18 +1,18 @@
 // The part of a broker in sign-on: it keeps the settings, and decides who gets a login, and with which role.
-import type { DocumentKind } from '../../core/control/document-kind.ts';
-import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
-import { providerKind, withdrawnRoles } from '../../core/sign-on/provider.ts';
-import { PROXY_ISSUER, proxyLoginKind } from '../../core/sign-on/proxy-login.ts';
-import { providerLineWarnings, proxyLineWarnings } from '../../core/sign-on/role-lines.ts';
-import { lowerOf, type Member, memberOf, PERSON_ROLES, refusal, roleOf, withheld } from '../../core/sign-on/roles.ts';
-import { countText, parseDuration, shortList } from '../../core/units.ts';
-import { forEachConcurrently } from '../../streams/concurrency.ts';
-import type { ClusterAccess } from '../access/cluster-access.ts';
-import type { NewLogin } from '../access/logins.ts';
-import { changed, type Route } from '../api/http-route.ts';
-import { route } from '../api/route.ts';
-import { saveDocument } from '../control/document-routes.ts';
-import { type DocumentPorts, openDocuments } from '../control/document-store.ts';
+import type { DocumentKind } from '../../../core/features/control/document-kind.ts';
+import { describeError, unavailable, VedetteError } from '../../../core/base/errors.ts';
+import { providerKind, withdrawnRoles } from '../../../core/features/sign-on/provider.ts';
+import { PROXY_ISSUER, proxyLoginKind } from '../../../core/features/sign-on/proxy-login.ts';
+import { providerLineWarnings, proxyLineWarnings } from '../../../core/features/sign-on/role-lines.ts';
+import { lowerOf, type Member, memberOf, PERSON_ROLES, refusal, roleOf, withheld } from '../../../core/features/sign-on/roles.ts';
+import { countText, parseDuration, shortList } from '../../../core/base/text/units.ts';
+import { forEachConcurrently } from '../../../streams/concurrency.ts';
+import type { ClusterAccess } from '../../cluster/access/cluster-access.ts';
+import type { NewLogin } from '../../cluster/access/logins.ts';
+import { changed, type Route } from '../../base/api/http-route.ts';
+import { route } from '../../base/api/route.ts';
+import { saveDocument } from '../../cluster/control/document-routes.ts';
+import { type DocumentPorts, openDocuments } from '../../cluster/control/document-store.ts';
 import type { OpenId } from './openid.ts';
 
 export interface SignOnPorts {

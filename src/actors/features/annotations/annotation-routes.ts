@@ -1,5 +1,5 @@
 // Annotations over HTTP (docs/dashboards.md). They are documents of the control group, which deletes the oldest at its limit.
-import { hostWarnings } from '../../core/alerts/warnings.ts';
+import { hostWarnings } from '../../../core/alerts/rules/warnings.ts';
 import {
   type Annotation,
   annotationKind,
@@ -8,22 +8,22 @@ import {
   isAbout,
   namesFor,
   parseAnnotation,
-} from '../../core/annotations/annotation.ts';
-import { annotationOf, hostChangeKind } from '../../core/annotations/host-change.ts';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { OWN_HOSTS } from '../../core/own-hosts.ts';
-import { mapped } from '../../core/work.ts';
-import { runWork } from '../../streams/run-work.ts';
-import { withTimeout } from '../../streams/with-timeout.ts';
-import { localCaller, mayCall } from '../api/caller.ts';
-import { type HttpRequest, type Route } from '../api/http-route.ts';
-import type { QueryPool } from '../api/query-client.ts';
-import { checkParameters, listOf, timeOf } from '../api/query-parameters.ts';
-import { route } from '../api/route.ts';
-import { documentRoutes } from '../control/document-routes.ts';
-import { type DocumentPorts, openStore } from '../control/document-store.ts';
-import { createFetchHosts } from '../queries/fetch-hosts.ts';
+} from '../../../core/features/annotations/annotation.ts';
+import { annotationOf, hostChangeKind } from '../../../core/features/annotations/host-change.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { OWN_HOSTS } from '../../../core/data/model/own-hosts.ts';
+import { mapped } from '../../../core/base/work.ts';
+import { runWork } from '../../../streams/run-work.ts';
+import { withTimeout } from '../../../streams/time/with-timeout.ts';
+import { localCaller, mayCall } from '../../base/api/caller.ts';
+import { type HttpRequest, type Route } from '../../base/api/http-route.ts';
+import type { QueryPool } from '../../base/api/query-client.ts';
+import { checkParameters, listOf, timeOf } from '../../base/api/query-parameters.ts';
+import { route } from '../../base/api/route.ts';
+import { documentRoutes } from '../../cluster/control/document-routes.ts';
+import { type DocumentPorts, openStore } from '../../cluster/control/document-store.ts';
+import { createFetchHosts } from '../../query/queries/fetch-hosts.ts';
 import { createTokenShares } from './token-shares.ts';
 
 export function annotationRoutes(ports: DocumentPorts, pool: QueryPool): Route[] {

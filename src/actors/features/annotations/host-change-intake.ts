@@ -1,15 +1,15 @@
-// Takes the changes of hosts from agents, and has the control group store them (core/annotations/host-change.ts).
+// Takes the changes of hosts from agents, and has the control group store them (core/features/annotations/host-change.ts).
 //
 // Invariant: the changes of a broker wait in one queue, with those that record alerts. So only a few calls may be in it, and none waits.
-import { idStartOf } from '../../core/annotations/annotation.ts';
-import { changeFromAgent, changesOfHost, hostChangeKind, idEndOf } from '../../core/annotations/host-change.ts';
-import type { StoredChange } from '../../core/annotations/host-change.ts';
-import { VedetteError } from '../../core/errors.ts';
-import { parseReportedHostId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { hostCheck } from '../access/tokens.ts';
-import type { MonitorService } from '../api/monitor-service.ts';
-import { type DocumentPorts, openStore } from '../control/document-store.ts';
+import { idStartOf } from '../../../core/features/annotations/annotation.ts';
+import { changeFromAgent, changesOfHost, hostChangeKind, idEndOf } from '../../../core/features/annotations/host-change.ts';
+import type { StoredChange } from '../../../core/features/annotations/host-change.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import { parseReportedHostId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { hostCheck } from '../../cluster/access/tokens.ts';
+import type { MonitorService } from '../../base/api/monitor-service.ts';
+import { type DocumentPorts, openStore } from '../../cluster/control/document-store.ts';
 
 const { perHostMax, callsAtOnce, retry } = limits.hostChanges;
 

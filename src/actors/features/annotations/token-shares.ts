@@ -3,15 +3,15 @@
 //
 // The id of an annotation ends with a mark of its token. So the stored form and the rules of the replicas are the same for all annotations.
 // Each broker adds one at a time for a token, so a share is exceeded by at most one annotation for each broker.
-import { type Annotation, annotationKind, idOf } from '../../core/annotations/annotation.ts';
-import { cached } from '../../core/cached.ts';
-import { evictedFor } from '../../core/control/documents.ts';
-import { VedetteError } from '../../core/errors.ts';
-import { hash32 } from '../../core/hash.ts';
-import { limits } from '../../core/limits.ts';
-import { countText, sizeText } from '../../core/units.ts';
-import { createQueryQueue } from '../../streams/concurrency.ts';
-import type { DocumentPorts } from '../control/document-store.ts';
+import { type Annotation, annotationKind, idOf } from '../../../core/features/annotations/annotation.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { evictedFor } from '../../../core/features/control/documents.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import { hash32 } from '../../../core/base/hash.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { countText, sizeText } from '../../../core/base/text/units.ts';
+import { createQueryQueue } from '../../../streams/concurrency.ts';
+import type { DocumentPorts } from '../../cluster/control/document-store.ts';
 
 interface Added {
   readonly id: string;

@@ -1,21 +1,21 @@
 // The availability of checks. The leader of the control group stores each verdict as a sample, 1 or 0, at a fixed interval. A check that is
 // unknown gets none. So the mean is the share of the known time, and the number of samples says how much time is known.
-import type { Verdict } from '../../core/checks/vote.ts';
-import { hostMetrics } from '../../core/host-metrics.ts';
-import { describeError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { NO_HOST } from '../../core/instances.ts';
-import { limits } from '../../core/limits.ts';
-import { vedette } from '../../core/proto.ts';
-import { STALE } from '../../core/series/sample-record.ts';
-import { DAY_MS, HOUR_MS } from '../../core/units.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import { repeat } from '../../streams/repeat.ts';
-import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
-import type { QueryPool } from '../api/query-client.ts';
-import type { Json } from '../api/table/json.ts';
-import type { SampleIntake } from '../protocols/sample-intake.ts';
-import { toTimestamp } from '../queries/timestamps.ts';
+import type { Verdict } from '../../../core/features/checks/vote.ts';
+import { hostMetrics } from '../../../core/data/model/host-metrics.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { NO_HOST } from '../../../core/base/instances.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import { STALE } from '../../../core/data/series/sample-record.ts';
+import { DAY_MS, HOUR_MS } from '../../../core/base/text/units.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
+import { createProblemLog, LASTING_MS } from '../../../streams/problem-log.ts';
+import type { QueryPool } from '../../base/api/query-client.ts';
+import type { Json } from '../../base/api/table/json.ts';
+import type { SampleIntake } from '../../storage/protocols/sample-intake.ts';
+import { toTimestamp } from '../../query/queries/timestamps.ts';
 
 const METRIC = 'check.available';
 const { recordMs } = limits.checks;

@@ -1,12 +1,12 @@
 // The days and outages of one check, from the samples of availability.ts. All steps are whole minutes, so the rollups answer
 // after the samples have expired. Only today and days with a failure are read minute by minute.
-import type { Millis } from '../../core/ids.ts';
-import { NO_HOST } from '../../core/instances.ts';
-import { limits } from '../../core/limits.ts';
-import { vedette } from '../../core/proto.ts';
-import { DAY_MS, MINUTE_MS } from '../../core/units.ts';
-import type { QueryPool } from '../api/query-client.ts';
-import { toTimestamp } from '../queries/timestamps.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { NO_HOST } from '../../../core/base/instances.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import { DAY_MS, MINUTE_MS } from '../../../core/base/text/units.ts';
+import type { QueryPool } from '../../base/api/query-client.ts';
+import { toTimestamp } from '../../query/queries/timestamps.ts';
 
 /** Numbers of samples. */
 export interface Tally {

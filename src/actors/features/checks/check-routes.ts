@@ -1,12 +1,12 @@
 // Checks over HTTP (docs/checks.md).
-import { checkKind } from '../../core/checks/stored-check.ts';
-import { invalidArgument, unavailable } from '../../core/errors.ts';
-import { changed, isReply, type Route } from '../api/http-route.ts';
-import { route } from '../api/route.ts';
-import type { RouteKey } from '../api/table/routes.ts';
-import { documentRoutes } from '../control/document-routes.ts';
-import { missingDocument } from '../control/document-store.ts';
-import type { Json } from '../api/table/json.ts';
+import { checkKind } from '../../../core/features/checks/stored-check.ts';
+import { invalidArgument, unavailable } from '../../../core/base/errors.ts';
+import { changed, isReply, type Route } from '../../base/api/http-route.ts';
+import { route } from '../../base/api/route.ts';
+import type { RouteKey } from '../../base/api/table/routes.ts';
+import { documentRoutes } from '../../cluster/control/document-routes.ts';
+import { missingDocument } from '../../cluster/control/document-store.ts';
+import type { Json } from '../../base/api/table/json.ts';
 import type { Checks } from './checks.ts';
 import { errorForCaller, failureOfCall, hasPingUrls, seesPingUrls, withPingUrls } from './ping-urls.ts';
 

@@ -3,19 +3,19 @@
 // The secret of a job is a keyed hash of its name and its time of creation. All jobs share one key, so a job needs no write to get its URL.
 // To replace a URL, the job gets a key of its own.
 import { createHmac, timingSafeEqual } from 'node:crypto';
-import { cached } from '../../core/cached.ts';
-import { type Deadlines, deadlinesOf, earlyStartOf, type JobCheck } from '../../core/checks/job.ts';
-import { failureText, type JobFailure } from '../../core/checks/job-report.ts';
-import { durationOf, withRun } from '../../core/checks/job-runs.ts';
-import { checkKind, type Ping, pingKind, type StoredCheck } from '../../core/checks/stored-check.ts';
-import type { StoredKind } from '../../core/control/document-kind.ts';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { isObject } from '../../core/is-object.ts';
-import { limits } from '../../core/limits.ts';
-import { withTimeout } from '../../streams/with-timeout.ts';
-import type { Json } from '../api/table/json.ts';
-import { type DocumentPorts, missingDocument, openStore } from '../control/document-store.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { type Deadlines, deadlinesOf, earlyStartOf, type JobCheck } from '../../../core/features/checks/job.ts';
+import { failureText, type JobFailure } from '../../../core/features/checks/job-report.ts';
+import { durationOf, withRun } from '../../../core/features/checks/job-runs.ts';
+import { checkKind, type Ping, pingKind, type StoredCheck } from '../../../core/features/checks/stored-check.ts';
+import type { StoredKind } from '../../../core/features/control/document-kind.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { isObject } from '../../../core/base/is-object.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { withTimeout } from '../../../streams/time/with-timeout.ts';
+import type { Json } from '../../base/api/table/json.ts';
+import { type DocumentPorts, missingDocument, openStore } from '../../cluster/control/document-store.ts';
 import { nextStart } from './schedule.ts';
 import { keepUntoldFailures, type UntoldPorts } from './untold-failures.ts';
 

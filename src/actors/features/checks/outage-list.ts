@@ -1,8 +1,8 @@
 // The outages of one check, for those who may see their reasons. The times come from its samples, and the reasons from its alerts.
-import type { AgreedAlert, AlertLog } from '../../core/alerts/alert-log.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Json } from '../api/table/json.ts';
+import type { AgreedAlert, AlertLog } from '../../../core/alerts/alert-log.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Json } from '../../base/api/table/json.ts';
 import { type CheckHistory, firstDay, outagesOf, sumOf } from './check-history.ts';
 
 type Outage = Json<'CheckHistory'>['outages'][number];

@@ -1,8 +1,8 @@
 // Notices the times in which the control group had no leader, or this broker did not run. The calls of jobs may have failed then.
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { repeat } from '../../streams/repeat.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
 
 export interface Outages {
   /** The time since the last outage ended; 0 during one. */

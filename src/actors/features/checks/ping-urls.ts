@@ -1,11 +1,11 @@
 // The URLs of jobs, in brokers and dashboards. Each server that an answer passes decides again who sees a secret URL, and puts in its own address.
-import { failureIn, isExitCode, type JobFailure } from '../../core/checks/job-report.ts';
-import { unavailable, VedetteError } from '../../core/errors.ts';
-import { isObject } from '../../core/is-object.ts';
-import { localCaller, mayCall } from '../api/caller.ts';
-import { fillPath } from '../api/http-path.ts';
-import type { HttpRequest } from '../api/http-route.ts';
-import { entryOf, type RouteKey } from '../api/table/routes.ts';
+import { failureIn, isExitCode, type JobFailure } from '../../../core/features/checks/job-report.ts';
+import { unavailable, VedetteError } from '../../../core/base/errors.ts';
+import { isObject } from '../../../core/base/is-object.ts';
+import { localCaller, mayCall } from '../../base/api/caller.ts';
+import { fillPath } from '../../base/api/http-path.ts';
+import type { HttpRequest } from '../../base/api/http-route.ts';
+import { entryOf, type RouteKey } from '../../base/api/table/routes.ts';
 
 interface Named {
   readonly name?: string;

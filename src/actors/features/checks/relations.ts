@@ -1,13 +1,13 @@
 // Says to which host a check belongs, and warns of a `host` or a `dependsOn` that has no effect.
-import type { Check } from '../../core/checks/check.ts';
-import { type FindHost, hostFinder, ownerOf } from '../../core/checks/owner.ts';
-import type { StoredCheck } from '../../core/checks/stored-check.ts';
-import { didYouMean } from '../../core/did-you-mean.ts';
-import type { Millis } from '../../core/ids.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { withTimeout } from '../../streams/with-timeout.ts';
-import type { QueryPool } from '../api/query-client.ts';
-import { createFetchHosts } from '../queries/fetch-hosts.ts';
+import type { Check } from '../../../core/features/checks/check.ts';
+import { type FindHost, hostFinder, ownerOf } from '../../../core/features/checks/owner.ts';
+import type { StoredCheck } from '../../../core/features/checks/stored-check.ts';
+import { didYouMean } from '../../../core/base/text/did-you-mean.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { withTimeout } from '../../../streams/time/with-timeout.ts';
+import type { QueryPool } from '../../base/api/query-client.ts';
+import { createFetchHosts } from '../../query/queries/fetch-hosts.ts';
 
 export interface Relations {
   /** Reads the hosts, unless that was done a moment ago, and has found the host of a check that is saved. It never rejects. */

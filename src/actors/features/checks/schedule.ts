@@ -5,15 +5,15 @@
 //   minute or hour with a *    does not run               runs both times
 import { createRequire } from 'node:module';
 import type { Cron } from 'croner';
-import { refuseUnclearZone } from '../../core/alerts/unclear-zones.ts';
-import { offsetAt } from '../../core/alerts/weekly.ts';
-import type { Schedule } from '../../core/checks/job.ts';
-import { checkKind, type StoredCheck } from '../../core/checks/stored-check.ts';
-import { parseDocument } from '../../core/control/document-kind.ts';
-import { describeError, invalidArgument } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../core/units.ts';
-import type { Work } from '../../core/work.ts';
+import { refuseUnclearZone } from '../../../core/alerts/send/unclear-zones.ts';
+import { offsetAt } from '../../../core/alerts/send/weekly.ts';
+import type { Schedule } from '../../../core/features/checks/job.ts';
+import { checkKind, type StoredCheck } from '../../../core/features/checks/stored-check.ts';
+import { parseDocument } from '../../../core/features/control/document-kind.ts';
+import { describeError, invalidArgument } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../core/base/text/units.ts';
+import type { Work } from '../../../core/base/work.ts';
 
 const CHANGE_MAX_MS = 3 * HOUR_MS;
 /** Ends the search for a schedule whose times are all skipped. */

@@ -3,15 +3,15 @@
 //   failure ─▶ success, stored with `untold` ─▶ the leader's rules see the failure ─▶ an alert is recorded ─▶ the leader removes `untold`
 //
 // Each step is in the control group's log, so a new leader neither loses a failure nor tells it again.
-import { cached } from '../../core/cached.ts';
-import type { FailedCall } from '../../core/checks/job.ts';
-import type { Ping, StoredCheck } from '../../core/checks/stored-check.ts';
-import type { ControlState } from '../../core/control/control-state.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { repeat } from '../../streams/repeat.ts';
-import type { DocumentStore } from '../control/document-store.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { FailedCall } from '../../../core/features/checks/job.ts';
+import type { Ping, StoredCheck } from '../../../core/features/checks/stored-check.ts';
+import type { ControlState } from '../../../core/features/control/control-state.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
+import type { DocumentStore } from '../../cluster/control/document-store.ts';
 
 export interface UntoldFailures {
   /** The failure that a success must carry on if it replaces this call. */

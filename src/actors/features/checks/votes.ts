@@ -1,15 +1,15 @@
-// The votes of the agents. The leader of the control group collects them (core/checks/roster.ts); other brokers pass calls on to it.
-import { createRoster, type Roster } from '../../core/checks/roster.ts';
-import type { StoredCheck } from '../../core/checks/stored-check.ts';
-import type { Verdict } from '../../core/checks/vote.ts';
-import { checkHostLabels } from '../../core/frame-check.ts';
-import { parseHostId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { vedette } from '../../core/proto.ts';
-import type { TokenHosts } from '../../core/spare-room.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { hostCheck, vouchedLabels } from '../access/tokens.ts';
-import type { Leader, LeaderHandlers } from '../api/leader.ts';
+// The votes of the agents. The leader of the control group collects them (core/features/checks/roster.ts); other brokers pass calls on to it.
+import { createRoster, type Roster } from '../../../core/features/checks/roster.ts';
+import type { StoredCheck } from '../../../core/features/checks/stored-check.ts';
+import type { Verdict } from '../../../core/features/checks/vote.ts';
+import { checkHostLabels } from '../../../core/data/model/frame-check.ts';
+import { parseHostId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import type { TokenHosts } from '../../../core/data/cluster/spare-room.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { hostCheck, vouchedLabels } from '../../cluster/access/tokens.ts';
+import type { Leader, LeaderHandlers } from '../../base/api/leader.ts';
 
 export interface Votes extends LeaderHandlers<'syncChecks' | 'readVotes'> {
   /** The verdicts about these checks of services; null unless this broker leads. */

@@ -1,18 +1,18 @@
 // GET /api/v1/logs (docs/logs.md).
-import { SEARCHED } from '../../core/control/audit-log.ts';
-import { cached } from '../../core/cached.ts';
-import { invalidArgument } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { DEBUG, ERR, PRIORITIES, WARNING } from '../../core/log-search/priorities.ts';
-import { parseNames } from '../../core/log-search/scope.ts';
-import { countText, parseCount } from '../../core/units.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { localCaller } from '../api/caller.ts';
-import type { Route } from '../api/http-route.ts';
-import { timeOf } from '../api/query-parameters.ts';
-import { route } from '../api/route.ts';
-import type { Json } from '../api/table/json.ts';
+import { SEARCHED } from '../../../core/features/control/audit-log.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { DEBUG, ERR, PRIORITIES, WARNING } from '../../../core/host/log-search/priorities.ts';
+import { parseNames } from '../../../core/host/log-search/scope.ts';
+import { countText, parseCount } from '../../../core/base/text/units.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { localCaller } from '../../base/api/caller.ts';
+import type { Route } from '../../base/api/http-route.ts';
+import { timeOf } from '../../base/api/query-parameters.ts';
+import { route } from '../../base/api/route.ts';
+import type { Json } from '../../base/api/table/json.ts';
 import type { Found, Problem, Search, SearchLogs } from './log-search.ts';
 
 export interface LogRoutePorts {

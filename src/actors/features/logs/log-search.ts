@@ -1,19 +1,19 @@
 // A search in the logs of hosts. An agent has a session with one broker, so the broker that gets the search asks all brokers for their agents.
 //
 //   search ─▶ all brokers: whose sessions do you have? ─▶ the broker of each host ─▶ its agent ─▶ merged by time
-import { describeError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { plainText } from '../../core/log-lines/lines.ts';
-import { type FoundLine, mergeNewest, type Newest, plainFound } from '../../core/log-search/lines.ts';
-import { isGlob, matchNames } from '../../core/names.ts';
-import { isOwnHost } from '../../core/own-hosts.ts';
-import { vedette } from '../../core/proto.ts';
-import type { CallClient } from '../api/monitor-client.ts';
-import type { Handlers } from '../api/monitor-service.ts';
-import type { QueryPool } from '../api/query-client.ts';
-import type { LogAgent } from '../ingest/agent-questions.ts';
-import type { Directory } from '../shard/directory.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { plainText } from '../../../core/host/log-lines/lines.ts';
+import { type FoundLine, mergeNewest, type Newest, plainFound } from '../../../core/host/log-search/lines.ts';
+import { isGlob, matchNames } from '../../../core/data/model/names.ts';
+import { isOwnHost } from '../../../core/data/model/own-hosts.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import type { CallClient } from '../../base/api/monitor-client.ts';
+import type { Handlers } from '../../base/api/monitor-service.ts';
+import type { QueryPool } from '../../base/api/query-client.ts';
+import type { LogAgent } from '../../storage/ingest/agent-questions.ts';
+import type { Directory } from '../../cluster/shard/directory.ts';
 
 export interface Search {
   /** Names and globs. None means all. */

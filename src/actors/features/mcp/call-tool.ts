@@ -1,14 +1,14 @@
 // Describes a tool by its entry in the table of routes, and calls that route.
-import { assert } from '../../core/assert.ts';
-import { didYouMean } from '../../core/did-you-mean.ts';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { isObject } from '../../core/is-object.ts';
-import { limits } from '../../core/limits.ts';
-import { type Caller, checkRole } from '../api/caller.ts';
-import { isReply } from '../api/http-route.ts';
-import { timeOf } from '../api/query-parameters.ts';
-import type { Parameter } from '../api/table/entry.ts';
-import { entryOf } from '../api/table/routes.ts';
+import { assert } from '../../../core/base/assert.ts';
+import { didYouMean } from '../../../core/base/text/did-you-mean.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { isObject } from '../../../core/base/is-object.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { type Caller, checkRole } from '../../base/api/caller.ts';
+import { isReply } from '../../base/api/http-route.ts';
+import { timeOf } from '../../base/api/query-parameters.ts';
+import type { Parameter } from '../../base/api/table/entry.ts';
+import { entryOf } from '../../base/api/table/routes.ts';
 import type { McpPorts } from './mcp-route.ts';
 import { shortAnswer, shortError, type View } from './short-answer.ts';
 import { type SamplesTest, timeHint } from './time-hint.ts';

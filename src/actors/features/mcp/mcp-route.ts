@@ -1,7 +1,7 @@
 // The route of the Model Context Protocol. The rest of this folder is loaded by the first request.
-import type { Clock } from '../../streams/clock.ts';
-import type { Route } from '../api/http-route.ts';
-import { relayRoute } from '../api/route.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { Route } from '../../base/api/http-route.ts';
+import { relayRoute } from '../../base/api/route.ts';
 
 export interface McpPorts {
   /** The dashboard's routes, which the tools call. */

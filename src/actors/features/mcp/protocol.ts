@@ -2,9 +2,9 @@
 //
 //   revisions of 2025:  initialize ─▶ notifications/initialized ─▶ tools/list, tools/call
 //   2026-07-28:         server/discover, tools/list and tools/call, in any order; each names its revision
-import { didYouMean } from '../../core/did-you-mean.ts';
-import { isObject } from '../../core/is-object.ts';
-import { type HttpRequest, type Reply, reply } from '../api/http-route.ts';
+import { didYouMean } from '../../../core/base/text/did-you-mean.ts';
+import { isObject } from '../../../core/base/is-object.ts';
+import { type HttpRequest, type Reply, reply } from '../../base/api/http-route.ts';
 import { callTool, describeTool } from './call-tool.ts';
 import type { McpPorts } from './mcp-route.ts';
 import { shortText } from './short-answer.ts';

@@ -1,6 +1,6 @@
 // Models often guess the date. If an answer is empty because of its time, the hint says so, or the model would try other names.
-import type { Millis } from '../../core/ids.ts';
-import { HOUR_MS, MINUTE_MS } from '../../core/units.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { HOUR_MS, MINUTE_MS } from '../../../core/base/text/units.ts';
 
 /** True if there are any samples in a range. */
 export type SamplesTest = (startMs: Millis, endMs: Millis) => Promise<boolean>;

@@ -1,9 +1,9 @@
 // The tools. Each is a GET of the table of routes, which gives its description and arguments. Views of hosts, alerts, checks and targets
 // name the fields that they pass on, so a secret that a route gains later stays out.
-import { rankOf } from '../../core/alerts/severity.ts';
-import { limits } from '../../core/limits.ts';
-import type { Answer } from '../api/table/json.ts';
-import type { RouteKey, Table } from '../api/table/routes.ts';
+import { rankOf } from '../../../core/base/severity.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Answer } from '../../base/api/table/json.ts';
+import type { RouteKey, Table } from '../../base/api/table/routes.ts';
 import type { View } from './short-answer.ts';
 
 interface Definition<Name, Given> {

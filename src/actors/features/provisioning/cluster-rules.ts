@@ -4,14 +4,14 @@
 //   1. Only rules that came from such an object are replaced or deleted. Any other rule keeps its name.
 //   2. The rules of an object with a mistake stay as they are, and so do those of a namespace that cannot be read.
 import { isDeepStrictEqual } from 'node:util';
-import type { RuleJson } from '../../core/alerts/rule.ts';
-import { VedetteError } from '../../core/errors.ts';
-import { withTexts } from '../../core/kubernetes/monitors/spec.ts';
-import { keyOf } from '../../core/kubernetes/objects.ts';
-import { CLUSTER_SOURCE, objectBehind, sourceOf } from '../../core/kubernetes/rule-source.ts';
-import { type Json, objectOf } from '../../core/loose-json.ts';
-import type { AskBrokers } from '../api/table/json.ts';
-import type { Path } from '../stores/yaml-documents.ts';
+import type { RuleJson } from '../../../core/alerts/rules/rule.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import { withTexts } from '../../../core/host/kubernetes/monitors/spec.ts';
+import { keyOf } from '../../../core/host/kubernetes/objects.ts';
+import { CLUSTER_SOURCE, objectBehind, sourceOf } from '../../../core/host/kubernetes/rule-source.ts';
+import { type Json, objectOf } from '../../../core/base/text/loose-json.ts';
+import type { AskBrokers } from '../../base/api/table/json.ts';
+import type { Path } from '../../base/stores/yaml-documents.ts';
 import { readSection } from './plan-changes.ts';
 import { fromPrometheus, type ImportedRule, type Reporter } from './prometheus-rules.ts';
 import { KINDS } from './rule-file.ts';

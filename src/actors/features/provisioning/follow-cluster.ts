@@ -2,15 +2,15 @@
 //
 //   watches ─▶ every second: a change, or time for a comparison? ─▶ brokers (cluster-rules.ts)
 //                                                problems ─▶ the log, the page Targets, and `rule-failing`
-import { describeError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { poll } from '../../streams/poll.ts';
-import { whenAborted } from '../../streams/run-work.ts';
-import { ownServer } from '../agent/kubernetes/own-node.ts';
-import { watchObjects } from '../agent/kubernetes/watch.ts';
-import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
-import type { ConfigPorts } from '../agent/scrape/config-ports.ts';
-import type { AskBrokers } from '../api/table/json.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { poll } from '../../../streams/time/poll.ts';
+import { whenAborted } from '../../../streams/run-work.ts';
+import { ownServer } from '../../agent/watch/kubernetes/own-node.ts';
+import { watchObjects } from '../../agent/watch/kubernetes/watch.ts';
+import { createProblemLog, LASTING_MS } from '../../../streams/problem-log.ts';
+import type { ConfigPorts } from '../../agent/watch/scrape/config-ports.ts';
+import type { AskBrokers } from '../../base/api/table/json.ts';
 import { applyRuleObjects, readRuleObject } from './cluster-rules.ts';
 
 const { gatherMs, rulesCompareMs, pauseMaxMs } = limits.kubernetes;

@@ -1,7 +1,7 @@
 // Says which of the active alerts a silence or a receiver selects.
-import { printable } from '../../core/printable.ts';
-import { countText } from '../../core/units.ts';
-import type { Json } from '../api/table/json.ts';
+import { printable } from '../../../core/base/text/printable.ts';
+import { countText } from '../../../core/base/text/units.ts';
+import type { Json } from '../../base/api/table/json.ts';
 
 const SHOWN = 10;
 

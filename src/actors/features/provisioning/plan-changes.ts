@@ -1,14 +1,14 @@
 // Plans the requests after which the cluster has the rules and receivers of some files.
-import { isFromInhibitRules } from '../../core/alerts/alertmanager/inhibit-rules.ts';
-import { audienceWarnings, isAboutAudience } from '../../core/alerts/on-call/changes.ts';
-import type { Routings } from '../../core/alerts/on-call/roster.ts';
-import { parseRotation } from '../../core/alerts/on-call/rotation.ts';
-import { dependsOnOthers } from '../../core/alerts/on-call/warnings.ts';
-import { parseRouting } from '../../core/alerts/routing.ts';
-import type { RuleJson } from '../../core/alerts/rule.ts';
-import { VedetteError } from '../../core/errors.ts';
-import { CLUSTER_SOURCE } from '../../core/kubernetes/rule-source.ts';
-import type { AskBrokers, Json } from '../api/table/json.ts';
+import { isFromInhibitRules } from '../../../core/alerts/alertmanager/inhibit-rules.ts';
+import { audienceWarnings, isAboutAudience } from '../../../core/alerts/on-call/changes.ts';
+import type { Routings } from '../../../core/alerts/on-call/roster.ts';
+import { parseRotation } from '../../../core/alerts/on-call/rotation.ts';
+import { dependsOnOthers } from '../../../core/alerts/on-call/warnings.ts';
+import { parseRouting } from '../../../core/alerts/send/routing.ts';
+import type { RuleJson } from '../../../core/alerts/rules/rule.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import { CLUSTER_SOURCE } from '../../../core/host/kubernetes/rule-source.ts';
+import type { AskBrokers, Json } from '../../base/api/table/json.ts';
 import { matchingText } from './matching.ts';
 import { planReceivers } from './receiver-names.ts';
 import { KINDS, type RuleFile, type Section } from './rule-file.ts';

@@ -7,18 +7,18 @@
 //         - { record: "zone:load:avg", expr: avg by (zone) (load) }
 //
 // Invariant: what `promtool check rules` accepts is no problem here. What cannot work gets a warning.
-import { checkFields, labelsOf, textOf } from '../../core/alerts/fields.ts';
-import type { PrometheusFields } from '../../core/alerts/prometheus-fields.ts';
-import { templateProblems } from '../../core/alerts/prometheus-templates.ts';
-import { checkPromql, parseStoredRule, type RuleJson, ruleJson } from '../../core/alerts/rule.ts';
-import { invalidArgument, renameField } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { isObject } from '../../core/is-object.ts';
-import { limits } from '../../core/limits.ts';
-import { promqlDuration } from '../../core/promql/literals.ts';
-import { parseStoredRecordingRule, recordingJson } from '../../core/promql/recording-rule.ts';
-import { durationText } from '../../core/units.ts';
-import type { Path } from '../stores/yaml-documents.ts';
+import { checkFields, labelsOf, textOf } from '../../../core/base/fields.ts';
+import type { PrometheusFields } from '../../../core/alerts/rules/prometheus-fields.ts';
+import { templateProblems } from '../../../core/alerts/rules/prometheus-templates.ts';
+import { checkPromql, parseStoredRule, type RuleJson, ruleJson } from '../../../core/alerts/rules/rule.ts';
+import { invalidArgument, renameField } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { isObject } from '../../../core/base/is-object.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { promqlDuration } from '../../../core/data/promql/literals.ts';
+import { parseStoredRecordingRule, recordingJson } from '../../../core/alerts/rules/recording-rule.ts';
+import { durationText } from '../../../core/base/text/units.ts';
+import type { Path } from '../../base/stores/yaml-documents.ts';
 
 /** A rule that has no name yet: names must be unique in the cluster (rule-names.ts). */
 export interface ImportedRule {

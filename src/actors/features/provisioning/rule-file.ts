@@ -1,10 +1,10 @@
-// What files of rules and receivers contain, once they are read (src/cli/alerts/rule-file.ts).
-import type { ReadIntegration } from '../../core/alerts/alertmanager/read-receivers.ts';
-import { routeTreeKind } from '../../core/alerts/alertmanager/route-tree.ts';
-import { inhibitionKind } from '../../core/alerts/inhibitions/inhibition.ts';
-import { receiverKind, ruleKind } from '../../core/alerts/kinds.ts';
-import type { RuleJson } from '../../core/alerts/rule.ts';
-import { recordingRuleKind } from '../../core/promql/recording-rule.ts';
+// What files of rules and receivers contain, once they are read (src/cli/manage/alerts/rule-file.ts).
+import type { ReadIntegration } from '../../../core/alerts/alertmanager/read-receivers.ts';
+import { routeTreeKind } from '../../../core/alerts/alertmanager/route-tree.ts';
+import { inhibitionKind } from '../../../core/alerts/inhibitions/inhibition.ts';
+import { receiverKind, ruleKind } from '../../../core/alerts/kinds.ts';
+import type { RuleJson } from '../../../core/alerts/rules/rule.ts';
+import { recordingRuleKind } from '../../../core/alerts/rules/recording-rule.ts';
 import type { ImportedRule } from './prometheus-rules.ts';
 
 /** The kind of each section of a file. */

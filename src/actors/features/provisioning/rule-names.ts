@@ -5,11 +5,11 @@
 //   2. A rule keeps its name when its file changes, because the ids of alerts and the silences have that name.
 import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import type { PrometheusFields } from '../../core/alerts/prometheus-fields.ts';
-import { DECLARED_FIELDS, type RuleJson } from '../../core/alerts/rule.ts';
-import { cached } from '../../core/cached.ts';
-import { isObject } from '../../core/is-object.ts';
-import { objectBehind } from '../../core/kubernetes/rule-source.ts';
+import type { PrometheusFields } from '../../../core/alerts/rules/prometheus-fields.ts';
+import { DECLARED_FIELDS, type RuleJson } from '../../../core/alerts/rules/rule.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { isObject } from '../../../core/base/is-object.ts';
+import { objectBehind } from '../../../core/host/kubernetes/rule-source.ts';
 import type { ImportedRule } from './prometheus-rules.ts';
 
 export interface Naming {

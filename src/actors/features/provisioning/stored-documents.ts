@@ -1,8 +1,8 @@
-// Reads, stores and exports the documents of any kind (core/control/document-kind.ts) through the brokers.
+// Reads, stores and exports the documents of any kind (core/features/control/document-kind.ts) through the brokers.
 import { isDeepStrictEqual } from 'node:util';
-import { contentOf, type Fields, type ServedKind } from '../../core/control/document-kind.ts';
-import { unavailable, VedetteError } from '../../core/errors.ts';
-import type { AskBrokers } from '../api/table/json.ts';
+import { contentOf, type Fields, type ServedKind } from '../../../core/features/control/document-kind.ts';
+import { unavailable, VedetteError } from '../../../core/base/errors.ts';
+import type { AskBrokers } from '../../base/api/table/json.ts';
 
 type Kind = ServedKind<unknown>;
 /** The answer to a change has no `complete`. */

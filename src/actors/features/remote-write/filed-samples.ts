@@ -1,18 +1,18 @@
 // Reads the samples of a shard from the files, for the time whose entries left the log before remote write could send them. It reads slices of
 // time, oldest first, because a receiver takes the samples of a series only in order.
-import type { FoundSamples, SentSamples } from '../../core/history/found-series.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { selectSeries } from '../../core/prometheus/selector.ts';
-import { STALE } from '../../core/series/sample-record.ts';
-import { overlaid } from '../../core/series/sorted-samples.ts';
-import { finish } from '../../core/work.ts';
-import { type Pace, runPaced } from '../../streams/run-work.ts';
-import type { BrokerHistory } from '../history/broker-history.ts';
-import { withGone } from '../reader/gone-targets.ts';
-import { storedHosts } from '../reader/sources.ts';
-import type { Gap } from '../shard/shard-reader.ts';
-import type { ReadableShard } from '../reader/reader.ts';
+import type { FoundSamples, SentSamples } from '../../../core/data/history/found-series.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { selectSeries } from '../../../core/data/prometheus/selector.ts';
+import { STALE } from '../../../core/data/series/sample-record.ts';
+import { overlaid } from '../../../core/data/series/sorted-samples.ts';
+import { finish } from '../../../core/base/work.ts';
+import { type Pace, runPaced } from '../../../streams/run-work.ts';
+import type { BrokerHistory } from '../../storage/history/broker-history.ts';
+import { withGone } from '../../query/reader/gone-targets.ts';
+import { storedHosts } from '../../query/reader/sources.ts';
+import type { Gap } from '../../cluster/shard/shard-reader.ts';
+import type { ReadableShard } from '../../query/reader/reader.ts';
 
 export interface Slice {
   /** Null if the slice could not be read. */

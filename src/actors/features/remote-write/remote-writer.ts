@@ -9,26 +9,26 @@
 //   2. Rows are sent in the order of the log, and those from files in the order of time. A new leader starts at the saved position, so it may
 //      repeat the last seconds.
 //   3. After a failure, the same request is sent again. A receiver may have stored it, and would refuse new samples along with the repeated ones.
-import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
-import type { LogIndex, Millis, Term } from '../../core/ids.ts';
-import type { SentSamples } from '../../core/history/found-series.ts';
-import { limits } from '../../core/limits.ts';
+import { describeError, unavailable, VedetteError } from '../../../core/base/errors.ts';
+import type { LogIndex, Millis, Term } from '../../../core/base/ids.ts';
+import type { SentSamples } from '../../../core/data/history/found-series.ts';
+import { limits } from '../../../core/base/limits.ts';
 import {
   type FilteredLabels,
   type WriteRequest,
   WriteRequestDraft,
-} from '../../core/protocols/encode-write-request.ts';
-import { SentSeries } from '../../core/protocols/sent-series.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import type { Random } from '../../streams/random.ts';
-import { createPace } from '../../streams/run-work.ts';
-import type { BrokerHistory } from '../history/broker-history.ts';
-import { runRowWriter } from '../shard/run-row-writer.ts';
-import type { Gap, ShardReader } from '../shard/shard-reader.ts';
-import type { ShardReaders } from '../shard/shard-readers.ts';
-import type { LedShardWriter } from '../shard/shard-writers.ts';
-import type { Shard } from '../shard/shard.ts';
+} from '../../../core/data/protocols/encode-write-request.ts';
+import { SentSeries } from '../../../core/data/protocols/sent-series.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
+import type { Inspector } from '../../../streams/charts/inspector.ts';
+import type { Random } from '../../../streams/random.ts';
+import { createPace } from '../../../streams/run-work.ts';
+import type { BrokerHistory } from '../../storage/history/broker-history.ts';
+import { runRowWriter } from '../../cluster/shard/run-row-writer.ts';
+import type { Gap, ShardReader } from '../../cluster/shard/shard-reader.ts';
+import type { ShardReaders } from '../../cluster/shard/shard-readers.ts';
+import type { LedShardWriter } from '../../cluster/shard/shard-writers.ts';
+import type { Shard } from '../../cluster/shard/shard.ts';
 import { type FiledSamples, readFiledSamples, type Slice } from './filed-samples.ts';
 
 /**

@@ -1,14 +1,14 @@
 // Sends rows on to another system, such as VictoriaMetrics or Mimir (`vedette broker --remote-write URL`). Each broker sends the rows of the
 // shards that it leads.
-import type { ControlState } from '../../core/control/control-state.ts';
-import { describeError, VedetteError } from '../../core/errors.ts';
-import type { Millis, ShardId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { filteredLabels, type WriteFilter } from '../../core/protocols/encode-write-request.ts';
-import { repeat } from '../../streams/repeat.ts';
-import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
-import type { ControlChanges } from '../control/create-admin-service.ts';
-import { createShardWriters, type LedShardWriter, type ShardWritersPorts } from '../shard/shard-writers.ts';
+import type { ControlState } from '../../../core/features/control/control-state.ts';
+import { describeError, VedetteError } from '../../../core/base/errors.ts';
+import type { Millis, ShardId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { filteredLabels, type WriteFilter } from '../../../core/data/protocols/encode-write-request.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
+import { createProblemLog, LASTING_MS } from '../../../streams/problem-log.ts';
+import type { ControlChanges } from '../../cluster/control/create-admin-service.ts';
+import { createShardWriters, type LedShardWriter, type ShardWritersPorts } from '../../cluster/shard/shard-writers.ts';
 import {
   createRemoteWriter,
   type RemoteWriterPorts,

@@ -1,11 +1,11 @@
-// Saved dashboards over HTTP (docs/dashboards.md). The server of the pages is in ../dashboard.
-import { dashboardKind, panelCount } from '../../core/dashboards/dashboard.ts';
-import { translateDashboard } from '../../core/dashboards/grafana/translate.ts';
-import { runWork } from '../../streams/run-work.ts';
-import { changed, type Route } from '../api/http-route.ts';
-import { route } from '../api/route.ts';
-import { documentRoutes } from '../control/document-routes.ts';
-import { type DocumentPorts, openDocuments } from '../control/document-store.ts';
+// Saved dashboards over HTTP (docs/dashboards.md). The server of the pages is in ../../dashboard.
+import { dashboardKind, panelCount } from '../../../core/features/saved-dashboards/dashboard.ts';
+import { translateDashboard } from '../../../core/features/saved-dashboards/grafana/translate.ts';
+import { runWork } from '../../../streams/run-work.ts';
+import { changed, type Route } from '../../base/api/http-route.ts';
+import { route } from '../../base/api/route.ts';
+import { documentRoutes } from '../../cluster/control/document-routes.ts';
+import { type DocumentPorts, openDocuments } from '../../cluster/control/document-store.ts';
 
 export function dashboardRoutes(ports: DocumentPorts): Route[] {
   const dashboards = openDocuments(dashboardKind, ports);

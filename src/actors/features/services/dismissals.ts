@@ -1,10 +1,10 @@
 // Stores dismissals. They are spread over a few documents by their hosts, so that those of a whole fleet take few writes.
-import type { StoredKind } from '../../core/control/document-kind.ts';
-import { VedetteError } from '../../core/errors.ts';
-import { hash32 } from '../../core/hash.ts';
-import { limits } from '../../core/limits.ts';
-import type { Dismissal } from '../../core/services/coverage.ts';
-import { type DocumentPorts, openStore } from '../control/document-store.ts';
+import type { StoredKind } from '../../../core/features/control/document-kind.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import { hash32 } from '../../../core/base/hash.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Dismissal } from '../../../core/host/services/coverage.ts';
+import { type DocumentPorts, openStore } from '../../cluster/control/document-store.ts';
 
 const DOCUMENTS = 16;
 

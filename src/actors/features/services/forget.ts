@@ -1,10 +1,10 @@
 // Makes an agent forget a service. The request takes the way of a search in logs: to the broker that has the session, and over that.
-import { VedetteError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { plainText } from '../../core/log-lines/lines.ts';
-import type { ServiceId } from '../../core/services/coverage.ts';
-import type { Handlers } from '../api/monitor-service.ts';
-import type { LogAgent } from '../ingest/agent-questions.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { plainText } from '../../../core/host/log-lines/lines.ts';
+import type { ServiceId } from '../../../core/host/services/coverage.ts';
+import type { Handlers } from '../../base/api/monitor-service.ts';
+import type { LogAgent } from '../../storage/ingest/agent-questions.ts';
 import { findSessions, type LogSearchPorts } from '../logs/log-search.ts';
 
 export type ForgetService = (service: ServiceId) => Promise<void>;

@@ -1,13 +1,13 @@
 // The routes that dismiss and forget services (docs/services.md).
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { parseHostId } from '../../core/ids.ts';
-import { coverageOf, type Dismissal, type ServiceId, serviceKey } from '../../core/services/coverage.ts';
-import { shortList } from '../../core/units.ts';
-import { changed, type Route } from '../api/http-route.ts';
-import type { QueryPool } from '../api/query-client.ts';
-import { route } from '../api/route.ts';
-import type { DocumentPorts } from '../control/document-store.ts';
-import { createFetchHosts } from '../queries/fetch-hosts.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { parseHostId } from '../../../core/base/ids.ts';
+import { coverageOf, type Dismissal, type ServiceId, serviceKey } from '../../../core/host/services/coverage.ts';
+import { shortList } from '../../../core/base/text/units.ts';
+import { changed, type Route } from '../../base/api/http-route.ts';
+import type { QueryPool } from '../../base/api/query-client.ts';
+import { route } from '../../base/api/route.ts';
+import type { DocumentPorts } from '../../cluster/control/document-store.ts';
+import { createFetchHosts } from '../../query/queries/fetch-hosts.ts';
 import { openDismissals } from './dismissals.ts';
 import type { ForgetService } from './forget.ts';
 

@@ -1,9 +1,9 @@
 // A status page as HTML, and its badge. The page loads nothing else, and its links are relative, so it works under any path.
-import { lengthText } from '../../core/checks/history-words.ts';
-import type { Millis } from '../../core/ids.ts';
-import { uptimeText } from '../../core/rounding.ts';
-import type { Note } from '../../core/status-pages/status-page.ts';
-import { ageText, DAY_MS } from '../../core/units.ts';
+import { lengthText } from '../../../core/features/checks/history-words.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { uptimeText } from '../../../core/base/text/rounding.ts';
+import type { Note } from '../../../core/features/status-pages/status-page.ts';
+import { ageText, DAY_MS } from '../../../core/base/text/units.ts';
 import type { PublicStatus } from './public-status.ts';
 import { SCRIPT } from './script.ts';
 import { STYLE } from './style.ts';

@@ -1,14 +1,14 @@
 // The routes of a dashboard that everybody may open. Each answer is drawn and compressed once, and then sent to all visitors.
 import { createHash } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
-import { cached } from '../../core/cached.ts';
-import { VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { statusPageKind } from '../../core/status-pages/status-page.ts';
-import { reply, type Route } from '../api/http-route.ts';
-import { relayRoute } from '../api/route.ts';
-import type { RouteKey } from '../api/table/routes.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { statusPageKind } from '../../../core/features/status-pages/status-page.ts';
+import { reply, type Route } from '../../base/api/http-route.ts';
+import { relayRoute } from '../../base/api/route.ts';
+import type { RouteKey } from '../../base/api/table/routes.ts';
 import { drawBadge, drawMessage, drawPage } from './draw-page.ts';
 import { type PublicStatus, publicStatus } from './public-status.ts';
 import { SCRIPT } from './script.ts';

@@ -1,8 +1,8 @@
 // Decides what is public. The page, the JSON and the badge are made from this alone, and it never copies the name of a check.
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { DAY_MS } from '../../core/units.ts';
-import type { Json } from '../api/table/json.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { DAY_MS } from '../../../core/base/text/units.ts';
+import type { Json } from '../../base/api/table/json.ts';
 import { type CheckHistory, firstDay, outagesOf, sumOf, type Tally } from '../checks/check-history.ts';
 
 export type PublicStatus = Json<'PublicStatus'>;

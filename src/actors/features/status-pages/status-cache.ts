@@ -2,17 +2,17 @@
 //
 // 1. The work of the brokers depends on the time, and neither on the number of visitors nor on the names that they ask for.
 // 2. A failure keeps what was read before.
-import { describeError, unavailable } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { repeat } from '../../streams/repeat.ts';
-import { withTimeout } from '../../streams/with-timeout.ts';
-import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
-import type { HttpReply } from '../api/http-route.ts';
-import type { QueryPool } from '../api/query-client.ts';
-import type { Json } from '../api/table/json.ts';
-import type { RouteKey } from '../api/table/routes.ts';
+import { describeError, unavailable } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
+import { withTimeout } from '../../../streams/time/with-timeout.ts';
+import { createProblemLog, LASTING_MS } from '../../../streams/problem-log.ts';
+import type { HttpReply } from '../../base/api/http-route.ts';
+import type { QueryPool } from '../../base/api/query-client.ts';
+import type { Json } from '../../base/api/table/json.ts';
+import type { RouteKey } from '../../base/api/table/routes.ts';
 import { type CheckHistory, readHistory } from '../checks/check-history.ts';
 
 export interface StatusPorts {

@@ -1,27 +1,27 @@
 // Status pages and their notes in a broker. The list has all that a dashboard needs to publish them, except the history.
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
 import {
   checkText,
   type Note,
   notesKind,
   type StatusPage,
   statusPageKind,
-} from '../../core/status-pages/status-page.ts';
-import { changed, type Route } from '../api/http-route.ts';
-import { timeOf } from '../api/query-parameters.ts';
-import { route } from '../api/route.ts';
-import type { Json } from '../api/table/json.ts';
+} from '../../../core/features/status-pages/status-page.ts';
+import { changed, type Route } from '../../base/api/http-route.ts';
+import { timeOf } from '../../base/api/query-parameters.ts';
+import { route } from '../../base/api/route.ts';
+import type { Json } from '../../base/api/table/json.ts';
 import type { Checks } from '../checks/checks.ts';
-import { documentRoutes } from '../control/document-routes.ts';
+import { documentRoutes } from '../../cluster/control/document-routes.ts';
 import {
   type DocumentPorts,
   type Entry,
   missingDocument,
   openDocuments,
   openStore,
-} from '../control/document-store.ts';
+} from '../../cluster/control/document-store.ts';
 
 const { notesMax, noteLengthMax } = limits.statusPages;
 

@@ -3,18 +3,18 @@
 //   leader of the control group: two instances with one name and one time of boot ─▶ `vedette_agent_info` for the exporter's instance
 //
 // That series makes the instance a target (shard/hosts/host-kind.ts). An agent that scrapes the exporter itself adds it to the page.
-import { cached } from '../../core/cached.ts';
-import { describeError } from '../../core/errors.ts';
-import { AGENT_INFO, BOOT_SLACK_SECONDS } from '../../core/host-figures/derived.ts';
-import type { Millis } from '../../core/ids.ts';
-import { fromPromqlLabels } from '../../core/prometheus/series.ts';
-import { isMissingData } from '../../core/promql/warnings.ts';
-import { hostIdFrom } from '../../core/protocols/reported-series.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { poll } from '../../streams/poll.ts';
-import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
-import type { Promql } from '../promql/promql.ts';
-import type { SampleIntake } from '../protocols/sample-intake.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import { AGENT_INFO, BOOT_SLACK_SECONDS } from '../../../core/data/host-figures/derived.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { fromPromqlLabels } from '../../../core/data/prometheus/series.ts';
+import { isMissingData } from '../../../core/data/promql/warnings.ts';
+import { hostIdFrom } from '../../../core/data/protocols/reported-series.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { poll } from '../../../streams/time/poll.ts';
+import { createProblemLog, LASTING_MS } from '../../../streams/problem-log.ts';
+import type { Promql } from '../../query/promql/promql.ts';
+import type { SampleIntake } from '../../storage/protocols/sample-intake.ts';
 
 export interface TwinPorts {
   readonly isLeading: () => boolean;

@@ -1,17 +1,17 @@
-// The targets of all agents. The leader of the control group keeps them (core/scrape-targets/target-roster.ts); other brokers pass calls on to it.
-import { invalidArgument } from '../../core/errors.ts';
-import { parseHostId } from '../../core/ids.ts';
-import { hostIdFrom } from '../../core/instances.ts';
-import { vedette } from '../../core/proto.ts';
-import { checkGroupName } from '../../core/scrape-targets/owner.ts';
-import { listTargets } from '../../core/scrape-targets/target-list.ts';
-import { isAlive, TargetRoster } from '../../core/scrape-targets/target-roster.ts';
-import type { TokenHosts } from '../../core/spare-room.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { runWork } from '../../streams/run-work.ts';
-import { hostAllowed, hostCheck } from '../access/tokens.ts';
-import type { LeaderHandlers } from '../api/leader.ts';
-import { type PrometheusApi, respond, success } from '../promql/prometheus-api.ts';
+// The targets of all agents. The leader of the control group keeps them (core/host/scrape-targets/target-roster.ts); other brokers pass calls on to it.
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { parseHostId } from '../../../core/base/ids.ts';
+import { hostIdFrom } from '../../../core/base/instances.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import { checkGroupName } from '../../../core/host/scrape-targets/owner.ts';
+import { listTargets } from '../../../core/host/scrape-targets/target-list.ts';
+import { isAlive, TargetRoster } from '../../../core/host/scrape-targets/target-roster.ts';
+import type { TokenHosts } from '../../../core/data/cluster/spare-room.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { runWork } from '../../../streams/run-work.ts';
+import { hostAllowed, hostCheck } from '../../cluster/access/tokens.ts';
+import type { LeaderHandlers } from '../../base/api/leader.ts';
+import { type PrometheusApi, respond, success } from '../../query/promql/prometheus-api.ts';
 
 export const TARGETS_PATH = 'targets';
 

@@ -1,11 +1,11 @@
 // Records a time in which no broker ran. Each broker knows only of its own absence. But a cluster that goes on without a broker records that
 // it is down, and a broker that has missed this entry cannot be the next leader. So the first leader after an outage has no such entry.
-import type { ClusterEvent } from '../../core/control/cluster-events.ts';
-import type { BrokerId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Outage } from '../../core/upkeep/reports.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { repeat } from '../../streams/repeat.ts';
+import type { ClusterEvent } from '../../../core/features/control/cluster-events.ts';
+import type { BrokerId, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Outage } from '../../../core/features/upkeep/reports.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
 
 export interface OutagePorts {
   readonly self: BrokerId;

@@ -1,12 +1,12 @@
 // The routes by which dashboards and backups report, and by which people read their state.
-import { parseHostName } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { backupProblem, isAnswering } from '../../core/upkeep/reports.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { changed, type Route } from '../api/http-route.ts';
-import { route } from '../api/route.ts';
+import { parseHostName } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { backupProblem, isAnswering } from '../../../core/features/upkeep/reports.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { changed, type Route } from '../../base/api/http-route.ts';
+import { route } from '../../base/api/route.ts';
 import type { Upkeep } from './upkeep.ts';
-import { cutText } from '../../core/cut-text.ts';
+import { cutText } from '../../../core/base/text/cut-text.ts';
 
 const cut = (problem: string): string => cutText(problem, limits.upkeep.problemLengthMax);
 

@@ -1,8 +1,8 @@
 // Keeps the reports of dashboards and backups, and finds out whether all brokers were down.
-import type { ControlState } from '../../core/control/control-state.ts';
-import { VedetteError } from '../../core/errors.ts';
-import type { BrokerId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
+import type { ControlState } from '../../../core/features/control/control-state.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import type { BrokerId, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
 import {
   afterReport,
   type BackupReport,
@@ -13,8 +13,8 @@ import {
   runningDashboardKind,
   type ScheduledBackup,
   scheduledBackupKind,
-} from '../../core/upkeep/reports.ts';
-import { type Completeness, type DocumentPorts, type DocumentStore, openStore } from '../control/document-store.ts';
+} from '../../../core/features/upkeep/reports.ts';
+import { type Completeness, type DocumentPorts, type DocumentStore, openStore } from '../../cluster/control/document-store.ts';
 import { type OutagePorts, watchOutages } from './outage-watch.ts';
 
 export interface UpkeepState {

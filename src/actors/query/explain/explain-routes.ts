@@ -1,13 +1,13 @@
 // GET /api/v1/explain, on the dashboard and on every broker.
-import { invalidArgument, renameField } from '../../core/errors.ts';
-import { chartedFromProto } from '../../core/explain/change.ts';
-import { isWord } from '../../core/explain/topics.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { Route } from '../api/http-route.ts';
-import type { QueryPool } from '../api/query-client.ts';
-import { checkParameters, choiceOf, listOf } from '../api/query-parameters.ts';
-import { route } from '../api/route.ts';
+import { invalidArgument, renameField } from '../../../core/base/errors.ts';
+import { chartedFromProto } from '../../../core/features/explain/change.ts';
+import { isWord } from '../../../core/features/explain/topics.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { Route } from '../../base/api/http-route.ts';
+import type { QueryPool } from '../../base/api/query-client.ts';
+import { checkParameters, choiceOf, listOf } from '../../base/api/query-parameters.ts';
+import { route } from '../../base/api/route.ts';
 import { completeJson, rangeOf } from '../queries/aggregate-routes.ts';
 import { nameWarnings } from '../queries/name-warnings.ts';
 

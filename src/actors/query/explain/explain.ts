@@ -1,25 +1,25 @@
 // Implements Explain of MonitorService, and Compare, which brokers call on each other.
 //
 //   question ─▶ each shard's broker: scores its series, returns its best k ─▶ the best k of these
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
 import {
   byScore,
   chartedToProto,
   type ExplainRequest,
   type FoundChanges,
   periodsOf,
-} from '../../core/explain/change.ts';
-import { decodeChanges, decodeQuestion, encodeChanges, encodeQuestion } from '../../core/explain/codec.ts';
-import { matchTopics } from '../../core/explain/topics.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { isGlob, matchSeries } from '../../core/names.ts';
-import type { vedette } from '../../core/proto.ts';
-import { ageText, durationText } from '../../core/units.ts';
-import { sorted } from '../../core/work.ts';
-import { createQueryQueue } from '../../streams/concurrency.ts';
-import { createPace, runWork, withDeadline } from '../../streams/run-work.ts';
-import type { MonitorService } from '../api/monitor-service.ts';
+} from '../../../core/features/explain/change.ts';
+import { decodeChanges, decodeQuestion, encodeChanges, encodeQuestion } from '../../../core/features/explain/codec.ts';
+import { matchTopics } from '../../../core/features/explain/topics.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { isGlob, matchSeries } from '../../../core/data/model/names.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import { ageText, durationText } from '../../../core/base/text/units.ts';
+import { sorted } from '../../../core/base/work.ts';
+import { createQueryQueue } from '../../../streams/concurrency.ts';
+import { createPace, runWork, withDeadline } from '../../../streams/run-work.ts';
+import type { MonitorService } from '../../base/api/monitor-service.ts';
 import { checkPatterns, missingRows } from '../queries/check-request.ts';
 import { createGathering, type GatheringPorts } from '../queries/gather.ts';
 import { missingReason } from '../queries/list-hosts.ts';

@@ -2,26 +2,26 @@
 //
 // The work pauses, but stays on the main thread. Worker threads cannot read the series store, and their reductions have a cell for each pair
 // of a host and a series, which is far too many when every host has programs of its own.
-import { SERVICE_METRICS } from '../../../gen/services/metrics.ts';
-import { BestChanges, type ChartedChange, type ExplainRequest, type FoundChanges } from '../../core/explain/change.ts';
-import { type Periods, periodsOf } from '../../core/explain/change.ts';
-import { CommonLabels } from '../../core/explain/common-labels.ts';
-import { HostSeries } from '../../core/explain/host-series.ts';
-import type { Measured } from '../../core/explain/points.ts';
-import { compare, onsetOf, trendOf } from '../../core/explain/score.ts';
-import { matchTopics } from '../../core/explain/topics.ts';
-import type { SeriesDefinition } from '../../core/frame.ts';
-import { type Detail, minutesAt } from '../../core/history/detail.ts';
-import { DERIVED_FROM_IN_PROMQL } from '../../core/host-figures/derived.ts';
-import type { HostId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { matchSeries } from '../../core/names.ts';
-import { learnHosts, matchHosts } from '../../core/own-hosts.ts';
-import { selectSeries } from '../../core/prometheus/selector.ts';
-import type { Matcher } from '../../core/promql/syntax.ts';
-import { MINUTE_MS } from '../../core/units.ts';
-import { each, type Work } from '../../core/work.ts';
-import { type Pace, runPaced } from '../../streams/run-work.ts';
+import { SERVICE_METRICS } from '../../../../gen/services/metrics.ts';
+import { BestChanges, type ChartedChange, type ExplainRequest, type FoundChanges } from '../../../core/features/explain/change.ts';
+import { type Periods, periodsOf } from '../../../core/features/explain/change.ts';
+import { CommonLabels } from '../../../core/features/explain/common-labels.ts';
+import { HostSeries } from '../../../core/features/explain/host-series.ts';
+import type { Measured } from '../../../core/features/explain/points.ts';
+import { compare, onsetOf, trendOf } from '../../../core/features/explain/score.ts';
+import { matchTopics } from '../../../core/features/explain/topics.ts';
+import type { SeriesDefinition } from '../../../core/data/model/frame.ts';
+import { type Detail, minutesAt } from '../../../core/data/history/detail.ts';
+import { DERIVED_FROM_IN_PROMQL } from '../../../core/data/host-figures/derived.ts';
+import type { HostId, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { matchSeries } from '../../../core/data/model/names.ts';
+import { learnHosts, matchHosts } from '../../../core/data/model/own-hosts.ts';
+import { selectSeries } from '../../../core/data/prometheus/selector.ts';
+import type { Matcher } from '../../../core/data/promql/syntax.ts';
+import { MINUTE_MS } from '../../../core/base/text/units.ts';
+import { each, type Work } from '../../../core/base/work.ts';
+import { type Pace, runPaced } from '../../../streams/run-work.ts';
 import type { HostSamples, ReadableShard, Reader } from '../reader/reader.ts';
 
 export interface ChangesRead {

@@ -1,18 +1,18 @@
 // Notes the steps of a followed host's rows in a broker. Sessions and subscriptions know a row by its time, and Raft knows only entries.
 // The step `applied` has both.
 import type { Subscription } from 'rxjs';
-import { type HostId, type LogIndex, shardGroup } from '../../core/ids.ts';
-import { type LogView, termAt } from '../../machines/raft/log-view.ts';
-import { consume } from '../../streams/channel.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import { mapSink } from '../../streams/sink.ts';
-import type { MonitorService } from '../api/monitor-service.ts';
-import type { Json } from '../api/table/json.ts';
-import type { Gatherer } from '../ingest/gatherer.ts';
-import type { BrokerStorage } from '../redis/broker-storage.ts';
-import type { Directory } from '../shard/directory.ts';
-import type { Shard } from '../shard/shard.ts';
+import { type HostId, type LogIndex, shardGroup } from '../../../core/base/ids.ts';
+import { type LogView, termAt } from '../../../machines/raft/log-view.ts';
+import { consume } from '../../../streams/channel.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { Inspector } from '../../../streams/charts/inspector.ts';
+import { mapSink } from '../../../streams/sink.ts';
+import type { MonitorService } from '../../base/api/monitor-service.ts';
+import type { Json } from '../../base/api/table/json.ts';
+import type { Gatherer } from '../../storage/ingest/gatherer.ts';
+import type { BrokerStorage } from '../../storage/redis/broker-storage.ts';
+import type { Directory } from '../../cluster/shard/directory.ts';
+import type { Shard } from '../../cluster/shard/shard.ts';
 import { raftSteps } from './raft-steps.ts';
 import { StepLog } from './step-log.ts';
 

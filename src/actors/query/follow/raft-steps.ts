@@ -1,10 +1,10 @@
 // Reads from a transition of a Raft chart what has happened to which entries. The chart does not know what is in them.
-import type { LogIndex } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { RaftContext } from '../../machines/raft/context.ts';
-import type { RaftEffect } from '../../machines/raft/effects.ts';
-import { termAt } from '../../machines/raft/log-view.ts';
-import type { Transition } from '../../streams/transition.ts';
+import type { LogIndex } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { RaftContext } from '../../../machines/raft/context.ts';
+import type { RaftEffect } from '../../../machines/raft/effects.ts';
+import { termAt } from '../../../machines/raft/log-view.ts';
+import type { Transition } from '../../../streams/charts/transition.ts';
 import type { Step } from './step-log.ts';
 
 export function* raftSteps(transition: Transition): Generator<Omit<Step, 'at'>> {

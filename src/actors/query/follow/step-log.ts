@@ -1,13 +1,13 @@
 // The steps that the rows of followed hosts take in one process. A request starts the record of a host, which ends ten seconds after the
 // last one. The page joins the records of all processes (web/src/follow).
 import type { Subscription } from 'rxjs';
-import { VedetteError } from '../../core/errors.ts';
-import { FOLLOW_MARK } from '../../core/follow-mark.ts';
-import type { HostId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { vedette } from '../../core/proto.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import type { Json } from '../api/table/json.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import { FOLLOW_MARK } from '../../../core/data/cluster/follow-mark.ts';
+import type { HostId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
+import type { Json } from '../../base/api/table/json.ts';
 
 export type Step = Json<'BatchStep'>;
 

@@ -1,7 +1,7 @@
-// Runs the jobs of queries (core/compute/job.ts): in worker threads (thread-pool.ts), or directly on the calling thread for the simulator and
+// Runs the jobs of queries (core/data/compute/job.ts): in worker threads (thread-pool.ts), or directly on the calling thread for the simulator and
 // tests.
-import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
-import type { Job, Reduce, Reduced } from '../../core/compute/job.ts';
+import { describeError, unavailable, VedetteError } from '../../../core/base/errors.ts';
+import type { Job, Reduce, Reduced } from '../../../core/data/compute/job.ts';
 
 export interface PoolFigures {
   readonly threads: number;

@@ -7,14 +7,14 @@
 // second to start, or longer on a busy host; until then, jobs of up to `inlineAtStartMax` samples also run on the main thread.
 import { availableParallelism } from 'node:os';
 import type { Piscina } from 'piscina';
-import type { Job, Reduce, Reduced } from '../../core/compute/job.ts';
-import { CHUNK_ROWS } from '../../core/compute/slab.ts';
-import { VedetteError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { type ThreadPoolEffect, type ThreadPoolEvent, threadPoolMachine } from '../../machines/thread-pool.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import { runMachine } from '../../streams/run-machine.ts';
+import type { Job, Reduce, Reduced } from '../../../core/data/compute/job.ts';
+import { CHUNK_ROWS } from '../../../core/data/compute/slab.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { type ThreadPoolEffect, type ThreadPoolEvent, threadPoolMachine } from '../../../machines/thread-pool.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { Inspector } from '../../../streams/charts/inspector.ts';
+import { runMachine } from '../../../streams/charts/run-machine.ts';
 import { reduceFailed, type ReducePool, poolClosed } from './reduce-pool.ts';
 
 const { waitingMax, idleMs, inlineSamplesMax, inlineAtStartMax, startSamplesMin } = limits.compute;

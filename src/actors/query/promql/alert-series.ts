@@ -1,13 +1,13 @@
 // The series ALERTS: 1 while an alert is pending or firing. They are computed from the control group's record of alerts, and not stored,
 // because a sample with the `instance` of an offline host would look like a sign of life.
-import { type AgreedAlert, type AlertLog, alertLabels, PAST_KEPT } from '../../core/alerts/alert-log.ts';
-import type { Millis } from '../../core/ids.ts';
-import type { SelectedSeries } from '../../core/promql/evaluate.ts';
-import { compileMatchers, resolved } from '../../core/promql/matchers.ts';
-import { checkResultSize, labelKey, type Labels, labelUnits } from '../../core/promql/samples.ts';
-import { type Selection, selectSteps, spanOf } from '../../core/promql/select.ts';
-import type { Warning } from '../../core/promql/warnings.ts';
-import type { Work } from '../../core/work.ts';
+import { type AgreedAlert, type AlertLog, alertLabels, PAST_KEPT } from '../../../core/alerts/alert-log.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import type { SelectedSeries } from '../../../core/data/promql/evaluate.ts';
+import { compileMatchers, resolved } from '../../../core/data/promql/matchers.ts';
+import { checkResultSize, labelKey, type Labels, labelUnits } from '../../../core/data/promql/samples.ts';
+import { type Selection, selectSteps, spanOf } from '../../../core/data/promql/select.ts';
+import type { Warning } from '../../../core/data/promql/warnings.ts';
+import type { Work } from '../../../core/base/work.ts';
 
 const NAME = 'ALERTS';
 /** The usual interval at which Prometheus evaluates rules, and so writes these samples. */

@@ -1,10 +1,10 @@
-// PromQL sees the figures that are derived from exporters only if a selector names their label (core/host-figures/derived.ts). So a query for
+// PromQL sees the figures that are derived from exporters only if a selector names their label (core/data/host-figures/derived.ts). So a query for
 // a plain name says which hosts it leaves out.
-import { DERIVED_FROM_IN_PROMQL } from '../../core/host-figures/derived.ts';
-import type { SelectedSeries } from '../../core/promql/evaluate.ts';
-import { type Selection, spanOf } from '../../core/promql/select.ts';
-import type { Warning } from '../../core/promql/warnings.ts';
-import { countText } from '../../core/units.ts';
+import { DERIVED_FROM_IN_PROMQL } from '../../../core/data/host-figures/derived.ts';
+import type { SelectedSeries } from '../../../core/data/promql/evaluate.ts';
+import { type Selection, spanOf } from '../../../core/data/promql/select.ts';
+import type { Warning } from '../../../core/data/promql/warnings.ts';
+import { countText } from '../../../core/base/text/units.ts';
 import { asLabelList } from './label-lists.ts';
 
 const MAY_BE_DERIVED = /^system_(?:cpu|memory|paging|filesystem|uptime|(?:network|disk)_host)_/;

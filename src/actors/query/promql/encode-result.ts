@@ -1,10 +1,10 @@
 // The result of a query as JSON.
-import { invalidArgument } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { sortedLabels } from '../../core/names.ts';
-import type { QueryValue } from '../../core/promql/evaluate.ts';
-import { numberText } from '../../core/promql/literals.ts';
-import { PointOutput } from '../../core/promql/point-output.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { sortedLabels } from '../../../core/data/model/names.ts';
+import type { QueryValue } from '../../../core/data/promql/evaluate.ts';
+import { numberText } from '../../../core/data/promql/literals.ts';
+import { PointOutput } from '../../../core/data/promql/point-output.ts';
 import {
   type Labels,
   labelUnits,
@@ -13,9 +13,9 @@ import {
   stepsBetween,
   timeOf,
   tooManySteps,
-} from '../../core/promql/samples.ts';
-import { hintTexts, warningTexts } from '../../core/promql/warnings.ts';
-import { SLICE, type Work } from '../../core/work.ts';
+} from '../../../core/data/promql/samples.ts';
+import { hintTexts, warningTexts } from '../../../core/data/promql/warnings.ts';
+import { SLICE, type Work } from '../../../core/base/work.ts';
 import type { PromqlAnswer, PromqlRange } from './promql.ts';
 
 const { answerValuesMax, answerBytesMax } = limits.promql;

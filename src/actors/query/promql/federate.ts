@@ -1,12 +1,12 @@
 // `/federate`: the newest sample of each matching series, as a page that a Prometheus can scrape.
-import type { Millis } from '../../core/ids.ts';
-import { type Evaluation, LOOKBACK_MS } from '../../core/promql/evaluate.ts';
-import { numberText } from '../../core/promql/literals.ts';
-import { labelKey, type Labels, labelsText, labelUnits } from '../../core/promql/samples.ts';
-import type { Matcher } from '../../core/promql/syntax.ts';
-import { type Warning, warningTexts } from '../../core/promql/warnings.ts';
-import { TextOutput } from '../../core/text-output.ts';
-import { each, sorted, type Work } from '../../core/work.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { type Evaluation, LOOKBACK_MS } from '../../../core/data/promql/evaluate.ts';
+import { numberText } from '../../../core/data/promql/literals.ts';
+import { labelKey, type Labels, labelsText, labelUnits } from '../../../core/data/promql/samples.ts';
+import type { Matcher } from '../../../core/data/promql/syntax.ts';
+import { type Warning, warningTexts } from '../../../core/data/promql/warnings.ts';
+import { TextOutput } from '../../../core/base/text/text-output.ts';
+import { each, sorted, type Work } from '../../../core/base/work.ts';
 import { checkAnswerBytes } from './encode-result.ts';
 import { selectorsFrom } from './prometheus-parameters.ts';
 

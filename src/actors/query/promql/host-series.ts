@@ -3,16 +3,16 @@
 //
 // A host's record says when its current state began. Earlier states follow from the times of the host's rows. Like a stored series, these
 // have no samples in the future.
-import type { HostRecord } from '../../core/frame.ts';
-import type { HostId, Millis } from '../../core/ids.ts';
-import { type SeriesSelector, selectSeries } from '../../core/prometheus/selector.ts';
-import { type Samples, timeOf } from '../../core/promql/samples.ts';
-import { isInstant, type Selection, spanOf } from '../../core/promql/select.ts';
-import { endsOf } from '../../core/promql/staleness.ts';
-import type { Work } from '../../core/work.ts';
-import { type Pace, runPaced } from '../../streams/run-work.ts';
+import type { HostRecord } from '../../../core/data/model/frame.ts';
+import type { HostId, Millis } from '../../../core/base/ids.ts';
+import { type SeriesSelector, selectSeries } from '../../../core/data/prometheus/selector.ts';
+import { type Samples, timeOf } from '../../../core/data/promql/samples.ts';
+import { isInstant, type Selection, spanOf } from '../../../core/data/promql/select.ts';
+import { endsOf } from '../../../core/data/promql/staleness.ts';
+import type { Work } from '../../../core/base/work.ts';
+import { type Pace, runPaced } from '../../../streams/run-work.ts';
 import type { ReadableShard, Reader, SampleSet } from '../reader/reader.ts';
-import { hasAgentLabels } from '../shard/hosts/host-kind.ts';
+import { hasAgentLabels } from '../../cluster/shard/hosts/host-kind.ts';
 import type { Results } from './read-shards.ts';
 import { addTargetInfo } from './target-info.ts';
 import { samplesFor } from './thinning.ts';

@@ -1,10 +1,10 @@
 // Lists of label names or values. They travel as selections of series, and each name or value of the answer is a series with that one label.
-import { invalidArgument } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { labelTexts } from '../../core/prometheus/selector.ts';
-import { instanceOf } from '../../core/prometheus/series.ts';
-import type { FoundSeries } from '../../core/promql/codec.ts';
-import type { Selection } from '../../core/promql/select.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { labelTexts } from '../../../core/data/prometheus/selector.ts';
+import { instanceOf } from '../../../core/data/prometheus/series.ts';
+import type { FoundSeries } from '../../../core/data/promql/codec.ts';
+import type { Selection } from '../../../core/data/promql/select.ts';
 import { addHostSeries, type HostSeriesRequest } from './host-series.ts';
 import { rangeOf } from './thinning.ts';
 

@@ -1,8 +1,8 @@
 // The parameter `largest` of queries, which Prometheus does not have. `topk` chooses anew at each step, so its lines break off. This keeps
 // whole series.
-import type { QueryValue } from '../../core/promql/evaluate.ts';
-import { type Labels, sortedByLabels } from '../../core/promql/samples.ts';
-import { mapped, sorted, type Work } from '../../core/work.ts';
+import type { QueryValue } from '../../../core/data/promql/evaluate.ts';
+import { type Labels, sortedByLabels } from '../../../core/data/promql/samples.ts';
+import { mapped, sorted, type Work } from '../../../core/base/work.ts';
 
 interface Values {
   readonly values: Float64Array;

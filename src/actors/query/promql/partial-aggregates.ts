@@ -1,14 +1,14 @@
 // Aggregates the series of a selection while they are read, so that `count({job="node"})` holds one series and not all. The evaluator then
-// aggregates the parts of all brokers (core/promql/aggregate.ts).
-import { cached } from '../../core/cached.ts';
-import type { HostId } from '../../core/ids.ts';
-import { instanceOf } from '../../core/prometheus/series.ts';
-import { ACCUMULATORS, type Accumulator } from '../../core/promql/accumulators.ts';
-import { type Grouping, keptLabels } from '../../core/promql/aggregate.ts';
-import type { SelectedSeries } from '../../core/promql/evaluate.ts';
-import { filterLabels, labelKey, type Labels } from '../../core/promql/samples.ts';
-import type { Selected } from '../../core/promql/select.ts';
-import { mapped, type Work } from '../../core/work.ts';
+// aggregates the parts of all brokers (core/data/promql/aggregate.ts).
+import { cached } from '../../../core/base/cached.ts';
+import type { HostId } from '../../../core/base/ids.ts';
+import { instanceOf } from '../../../core/data/prometheus/series.ts';
+import { ACCUMULATORS, type Accumulator } from '../../../core/data/promql/accumulators.ts';
+import { type Grouping, keptLabels } from '../../../core/data/promql/aggregate.ts';
+import type { SelectedSeries } from '../../../core/data/promql/evaluate.ts';
+import { filterLabels, labelKey, type Labels } from '../../../core/data/promql/samples.ts';
+import type { Selected } from '../../../core/data/promql/select.ts';
+import { mapped, type Work } from '../../../core/base/work.ts';
 
 export interface PartialAggregates {
   /** @returns true if this takes the room of one more series. */

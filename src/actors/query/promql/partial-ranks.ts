@@ -1,15 +1,15 @@
 // Keeps the best k series of each group and step while they are read, for `topk`, `bottomk` and `limitk`. The evaluator then chooses among
-// those of all brokers (core/promql/aggregate.ts).
+// those of all brokers (core/data/promql/aggregate.ts).
 //
 // Invariant: labels decide a tie, as they do in the evaluator. So the answer does not depend on which broker has a series, or on kept steps.
-import { cached } from '../../core/cached.ts';
-import type { HostId } from '../../core/ids.ts';
-import { instanceOf } from '../../core/prometheus/series.ts';
-import { compareValues, type Grouping } from '../../core/promql/aggregate.ts';
-import type { SelectedSeries } from '../../core/promql/evaluate.ts';
-import { checkResultSize, labelKey, type Labels } from '../../core/promql/samples.ts';
-import type { Selected } from '../../core/promql/select.ts';
-import { each } from '../../core/work.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { HostId } from '../../../core/base/ids.ts';
+import { instanceOf } from '../../../core/data/prometheus/series.ts';
+import { compareValues, type Grouping } from '../../../core/data/promql/aggregate.ts';
+import type { SelectedSeries } from '../../../core/data/promql/evaluate.ts';
+import { checkResultSize, labelKey, type Labels } from '../../../core/data/promql/samples.ts';
+import type { Selected } from '../../../core/data/promql/select.ts';
+import { each } from '../../../core/base/work.ts';
 import { createGroups, type PartialAggregates } from './partial-aggregates.ts';
 
 interface Member {

@@ -1,12 +1,12 @@
 // The parameters of Prometheus's HTTP API. All functions throw VedetteError INVALID_ARGUMENT, with Prometheus's words where it has some.
-import { invalidArgument, type VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { promqlDuration } from '../../core/promql/literals.ts';
-import { parseQuery } from '../../core/promql/parse.ts';
-import type { Matcher } from '../../core/promql/syntax.ts';
-import { parseDate } from '../../core/units.ts';
-import type { Work } from '../../core/work.ts';
+import { invalidArgument, type VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { promqlDuration } from '../../../core/data/promql/literals.ts';
+import { parseQuery } from '../../../core/data/promql/parse.ts';
+import type { Matcher } from '../../../core/data/promql/syntax.ts';
+import { parseDate } from '../../../core/base/text/units.ts';
+import type { Work } from '../../../core/base/work.ts';
 import type { PromqlRange } from './promql.ts';
 
 /** The end of the year 9999. Later times are read as this one, and those as far before 1970 as its negative. */

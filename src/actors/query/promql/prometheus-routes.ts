@@ -1,17 +1,17 @@
 // The routes below /prometheus/api/v1, and /federate, on the dashboard and on every broker.
-import { VedetteError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { durationText } from '../../core/units.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { withDeadline } from '../../streams/run-work.ts';
-import { reply, type Route } from '../api/http-route.ts';
-import type { QueryPool } from '../api/query-client.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { durationText } from '../../../core/base/text/units.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { withDeadline } from '../../../streams/run-work.ts';
+import { reply, type Route } from '../../base/api/http-route.ts';
+import type { QueryPool } from '../../base/api/query-client.ts';
 import { ANY_NAMES, FEDERATE_PATH } from './federate.ts';
 import { errorJson } from './prometheus-api.ts';
 import { timeoutFrom } from './prometheus-parameters.ts';
-import { relayRoute } from '../api/route.ts';
-import { entryOf, routeKeys, splitKey } from '../api/table/routes.ts';
-import { fillPath } from '../api/http-path.ts';
+import { relayRoute } from '../../base/api/route.ts';
+import { entryOf, routeKeys, splitKey } from '../../base/api/table/routes.ts';
+import { fillPath } from '../../base/api/http-path.ts';
 
 const PREFIX = '/prometheus/api/v1/';
 

@@ -1,15 +1,15 @@
 // Alert rules, recording rules and alerts in the shapes of Prometheus's HTTP API. Grafana lists them under Alerting.
-import { type AgreedAlert, type AlertState, alertLabels, isFromPrometheus } from '../../core/alerts/alert-log.ts';
-import { groupKey, type PrometheusFields } from '../../core/alerts/prometheus-fields.ts';
-import { parseStoredRule, recoveryMs, type Rule, type RuleJson } from '../../core/alerts/rule.ts';
-import { ruleQuery } from '../../core/alerts/rule-query.ts';
-import { defaultIntervalMs } from '../../core/alerts/schedule.ts';
-import { cached } from '../../core/cached.ts';
-import { invalidArgument } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { numberText } from '../../core/promql/literals.ts';
-import { durationText } from '../../core/units.ts';
+import { type AgreedAlert, type AlertState, alertLabels, isFromPrometheus } from '../../../core/alerts/alert-log.ts';
+import { groupKey, type PrometheusFields } from '../../../core/alerts/rules/prometheus-fields.ts';
+import { parseStoredRule, recoveryMs, type Rule, type RuleJson } from '../../../core/alerts/rules/rule.ts';
+import { ruleQuery } from '../../../core/alerts/rules/rule-query.ts';
+import { defaultIntervalMs } from '../../../core/alerts/judge/schedule.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { numberText } from '../../../core/data/promql/literals.ts';
+import { durationText } from '../../../core/base/text/units.ts';
 import type { RecordingRules } from './recording-rules.ts';
 import type { RuleRun, RuleRuns } from './rule-runs.ts';
 

@@ -1,29 +1,29 @@
-// PromQL over the rows of the whole cluster. A selection is a selector with its steps and its function (core/promql/select.ts).
+// PromQL over the rows of the whole cluster. A selection is a selector with its steps and its function (core/data/promql/select.ts).
 //
 //   query ─▶ evaluate ─ selection ─▶ each shard's broker: reads its rows, one value per step and series ─▶ evaluate ─▶ … ─▶ result
-import type { AlertLog } from '../../core/alerts/alert-log.ts';
-import { VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { hostsOf } from '../../core/prometheus/selector.ts';
+import type { AlertLog } from '../../../core/alerts/alert-log.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { hostsOf } from '../../../core/data/prometheus/selector.ts';
 import {
   decodeFound,
   decodeSelection,
   encodeFound,
   encodeSelection,
   type FoundSeries,
-} from '../../core/promql/codec.ts';
-import { type Evaluation, evaluate, type QueryValue, type SelectedSeries } from '../../core/promql/evaluate.ts';
-import { createQueryParser } from '../../core/promql/parsed-queries.ts';
-import { sortedByLabels } from '../../core/promql/samples.ts';
-import { type Selection, spanOf } from '../../core/promql/select.ts';
-import { estimatesIn, isMissingData, type Warning } from '../../core/promql/warnings.ts';
-import { durationText } from '../../core/units.ts';
-import type { Work } from '../../core/work.ts';
-import { runWork, withDeadline } from '../../streams/run-work.ts';
-import { createQueryQueue } from '../../streams/concurrency.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { Directory } from '../shard/directory.ts';
+} from '../../../core/data/promql/codec.ts';
+import { type Evaluation, evaluate, type QueryValue, type SelectedSeries } from '../../../core/data/promql/evaluate.ts';
+import { createQueryParser } from '../../../core/data/promql/parsed-queries.ts';
+import { sortedByLabels } from '../../../core/data/promql/samples.ts';
+import { type Selection, spanOf } from '../../../core/data/promql/select.ts';
+import { estimatesIn, isMissingData, type Warning } from '../../../core/data/promql/warnings.ts';
+import { durationText } from '../../../core/base/text/units.ts';
+import type { Work } from '../../../core/base/work.ts';
+import { runWork, withDeadline } from '../../../streams/run-work.ts';
+import { createQueryQueue } from '../../../streams/concurrency.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { Directory } from '../../cluster/shard/directory.ts';
 import { createGathering, type Gathered } from '../queries/gather.ts';
 import { missingRows } from '../queries/check-request.ts';
 import { missingReason } from '../queries/list-hosts.ts';
@@ -80,7 +80,7 @@ export interface Promql {
   run<T>(job: (warnings: Warning[]) => Evaluation<T>, options?: QueryOptions): Promise<T>;
   /** The job for `run` that evaluates a query. @param parsed is called when the query is known to be valid. */
   evaluate(text: string, range: PromqlRange, warnings: Warning[], parsed?: () => void): Evaluation<QueryValue>;
-  /** Answers another broker: takes a PartRequest for a selection, and returns a Part with series (core/promql/codec.ts). */
+  /** Answers another broker: takes a PartRequest for a selection, and returns a Part with series (core/data/promql/codec.ts). */
   answer(request: Uint8Array, signal?: AbortSignal): Promise<Uint8Array>;
   readonly stepCache: Pick<StepCache, 'figures' | 'stop'>;
 }

@@ -1,18 +1,18 @@
 // Evaluates a selector over the samples of this broker's shards.
-import { invalidArgument, type VedetteError } from '../../core/errors.ts';
-import type { HostId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { firstAtLeast } from '../../core/history/series-runs.ts';
-import { selectSeries } from '../../core/prometheus/selector.ts';
-import { instanceOf } from '../../core/prometheus/series.ts';
-import type { FoundSeries } from '../../core/promql/codec.ts';
-import type { SelectedSeries } from '../../core/promql/evaluate.ts';
-import type { Labels, Samples } from '../../core/promql/samples.ts';
-import { isInstant, noValues, type Selected, type Selection, windowsFit } from '../../core/promql/select.ts';
-import { endsFollowFromWindows, endsOf } from '../../core/promql/staleness.ts';
-import type { Work } from '../../core/work.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { createPace, runPaced } from '../../streams/run-work.ts';
+import { invalidArgument, type VedetteError } from '../../../core/base/errors.ts';
+import type { HostId, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { firstAtLeast } from '../../../core/data/history/series-runs.ts';
+import { selectSeries } from '../../../core/data/prometheus/selector.ts';
+import { instanceOf } from '../../../core/data/prometheus/series.ts';
+import type { FoundSeries } from '../../../core/data/promql/codec.ts';
+import type { SelectedSeries } from '../../../core/data/promql/evaluate.ts';
+import type { Labels, Samples } from '../../../core/data/promql/samples.ts';
+import { isInstant, noValues, type Selected, type Selection, windowsFit } from '../../../core/data/promql/select.ts';
+import { endsFollowFromWindows, endsOf } from '../../../core/data/promql/staleness.ts';
+import type { Work } from '../../../core/base/work.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { createPace, runPaced } from '../../../streams/run-work.ts';
 import type { HostSamples, HostSeries, ReadableShard, Reader } from '../reader/reader.ts';
 import type { SampleSet, SeriesSet, SummarizedSamples } from '../reader/reader.ts';
 import { addHostSeries, matchesEither } from './host-series.ts';
@@ -20,7 +20,7 @@ import { isLabelList, readLabelList } from './label-lists.ts';
 import { createPartialAggregates, type PartialAggregates } from './partial-aggregates.ts';
 import { createPartialRanks } from './partial-ranks.ts';
 import { GUESS_LEAD_MS, rangeOf, samplesFor, selectSummarized } from './thinning.ts';
-import { cutText } from '../../core/cut-text.ts';
+import { cutText } from '../../../core/base/text/cut-text.ts';
 
 export interface ReadShardsPorts {
   readonly clock: Clock;

@@ -1,6 +1,6 @@
 // The errors of rules, at any broker. Only the leader of the control group evaluates rules, so the others ask it.
-import { describeError } from '../../core/errors.ts';
-import type { Leader } from '../api/leader.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import type { Leader } from '../../base/api/leader.ts';
 import { failingRules, type RuleRuns } from './rule-runs.ts';
 
 /** A path of the method `Prometheus` that only brokers ask for. */

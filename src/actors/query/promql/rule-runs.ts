@@ -1,10 +1,10 @@
 // The latest evaluation of each rule. Only the broker that evaluates the rules has them; the others ask it (rule-errors.ts).
-import { describeError, VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { doing } from '../../streams/activity.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { cutText } from '../../core/cut-text.ts';
+import { describeError, VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { doing } from '../../../streams/activity.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { cutText } from '../../../core/base/text/cut-text.ts';
 
 interface NamedRule {
   readonly name: string;

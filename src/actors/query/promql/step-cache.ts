@@ -9,18 +9,18 @@
 //   1. Steps are kept only if each follows from the samples in its own window: none is missing, estimated or made up.
 //   2. A step is reused only at the same replicas, if its window ends before all changes, and if no file of the range has gone.
 //   3. If the whole range might exceed a limit, it is read as a whole. So the refusal is the same as without a cache.
-import { VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { SelectedSeries } from '../../core/promql/evaluate.ts';
-import { joinSteps, type KeyedSeries, keyedSeries } from '../../core/promql/join-steps.ts';
-import { type Steps, timeOf } from '../../core/promql/samples.ts';
-import type { Selection } from '../../core/promql/select.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import { runWork } from '../../streams/run-work.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { SelectedSeries } from '../../../core/data/promql/evaluate.ts';
+import { joinSteps, type KeyedSeries, keyedSeries } from '../../../core/data/promql/join-steps.ts';
+import { type Steps, timeOf } from '../../../core/data/promql/samples.ts';
+import type { Selection } from '../../../core/data/promql/select.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
+import { runWork } from '../../../streams/run-work.ts';
 import type { Reader } from '../reader/reader.ts';
-import type { SampleChanges } from '../shard/sample-changes.ts';
-import type { Shard } from '../shard/shard.ts';
+import type { SampleChanges } from '../../cluster/shard/sample-changes.ts';
+import type { Shard } from '../../cluster/shard/shard.ts';
 import { isWithinLimits, type ReadShards, type ShardsResult } from './read-shards.ts';
 import { samplesFor } from './thinning.ts';
 

@@ -3,20 +3,20 @@
 // only while no other program reports one for it.
 //
 // Invariant: a query gets it only by its name, and only for the times at which its source reported. So `absent({instance="x"})` works.
-import { cached } from '../../core/cached.ts';
-import type { HostId, Millis } from '../../core/ids.ts';
-import { labelsOfHost, SEPARATOR } from '../../core/labels.ts';
-import { NO_HOST } from '../../core/own-hosts.ts';
-import { promqlLabel } from '../../core/prometheus/names.ts';
-import { selectSeries } from '../../core/prometheus/selector.ts';
-import type { Labels } from '../../core/promql/samples.ts';
-import { isInstant } from '../../core/promql/select.ts';
-import type { Matcher } from '../../core/promql/syntax.ts';
-import { limits } from '../../core/limits.ts';
-import { finish } from '../../core/work.ts';
-import { runPaced } from '../../streams/run-work.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { HostId, Millis } from '../../../core/base/ids.ts';
+import { labelsOfHost, SEPARATOR } from '../../../core/data/model/labels.ts';
+import { NO_HOST } from '../../../core/data/model/own-hosts.ts';
+import { promqlLabel } from '../../../core/data/prometheus/names.ts';
+import { selectSeries } from '../../../core/data/prometheus/selector.ts';
+import type { Labels } from '../../../core/data/promql/samples.ts';
+import { isInstant } from '../../../core/data/promql/select.ts';
+import type { Matcher } from '../../../core/data/promql/syntax.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { finish } from '../../../core/base/work.ts';
+import { runPaced } from '../../../streams/run-work.ts';
 import type { HostSamples } from '../reader/reader.ts';
-import { hasAgentLabels } from '../shard/hosts/host-kind.ts';
+import { hasAgentLabels } from '../../cluster/shard/hosts/host-kind.ts';
 import type { HostSeriesRequest } from './host-series.ts';
 import type { Results } from './read-shards.ts';
 import { rangeOf, samplesFor } from './thinning.ts';

@@ -1,15 +1,15 @@
-// What a selection needs from files (core/history/detail.ts), and how it is computed from summaries.
+// What a selection needs from files (core/data/history/detail.ts), and how it is computed from summaries.
 //
 // Some functions give the same result from rollups. The others get an estimate where the real samples have expired or are too many. If a
 // range such as `[30s]` is then too short, it is made longer, and totals are scaled back to the requested length. Steps whose windows have
 // only real samples stay exact.
-import { type Detail, minutesAt, shareOf } from '../../core/history/detail.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { type Samples, timeOf } from '../../core/promql/samples.ts';
-import { isInstant, noValues, type Selected, type Selection, selectSteps, spanOf } from '../../core/promql/select.ts';
-import { MINUTE_MS } from '../../core/units.ts';
-import type { Work } from '../../core/work.ts';
+import { type Detail, minutesAt, shareOf } from '../../../core/data/history/detail.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { type Samples, timeOf } from '../../../core/data/promql/samples.ts';
+import { isInstant, noValues, type Selected, type Selection, selectSteps, spanOf } from '../../../core/data/promql/select.ts';
+import { MINUTE_MS } from '../../../core/base/text/units.ts';
+import type { Work } from '../../../core/base/work.ts';
 import type { SampleQuery, SummarizedSamples, TimeRange } from '../reader/reader.ts';
 
 /** The functions that need one summary between two edges of windows. */

@@ -1,19 +1,19 @@
 // /prometheus/api/v1/status/tsdb: the metrics, labels and values with the most active series in the whole cluster.
 //
 // Shards with a replica on this broker are counted here. For each other one, a broker with a replica sends its most frequent values.
-import { describeError, invalidArgument } from '../../core/errors.ts';
-import type { Millis, ShardId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { vedette } from '../../core/proto.ts';
-import { jsonBytes } from '../../core/text-output.ts';
-import { each, sorted, type Work } from '../../core/work.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { createQueryQueue } from '../../streams/concurrency.ts';
-import { runWork } from '../../streams/run-work.ts';
-import type { CallContext } from '../api/monitor-service.ts';
+import { describeError, invalidArgument } from '../../../core/base/errors.ts';
+import type { Millis, ShardId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import { jsonBytes } from '../../../core/base/text/text-output.ts';
+import { each, sorted, type Work } from '../../../core/base/work.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { createQueryQueue } from '../../../streams/concurrency.ts';
+import { runWork } from '../../../streams/run-work.ts';
+import type { CallContext } from '../../base/api/monitor-service.ts';
 import { isTransient, type ReachShard } from '../queries/reach-shard.ts';
-import type { Directory } from '../shard/directory.ts';
-import { SeriesCounts } from '../shard/series/series-counts.ts';
+import type { Directory } from '../../cluster/shard/directory.ts';
+import { SeriesCounts } from '../../cluster/shard/series/series-counts.ts';
 import { errorJson } from './prometheus-api.ts';
 
 export const TSDB_PATH = 'status/tsdb';

@@ -1,16 +1,16 @@
-// Converts the messages AggregateRequest and TopKRequest to requests of core/compute, and its results to responses.
-import { parseFunction } from '../../core/compute/functions.ts';
-import type { ReducedGroup, ReduceResult } from '../../core/compute/partial.ts';
-import { checkRequest, type ReduceRequest } from '../../core/compute/request.ts';
-import { screenFrom } from '../../core/compute/screen.ts';
-import { decodeSeries } from '../../core/compute/series-group.ts';
-import { invalidArgument, renameField } from '../../core/errors.ts';
-import type { Millis, ShardId } from '../../core/ids.ts';
-import { SEPARATOR } from '../../core/labels.ts';
-import { limits } from '../../core/limits.ts';
-import { matchSeries, splitSelectors } from '../../core/names.ts';
-import { vedette } from '../../core/proto.ts';
-import { each, type Work } from '../../core/work.ts';
+// Converts the messages AggregateRequest and TopKRequest to requests of core/data/compute, and its results to responses.
+import { parseFunction } from '../../../core/data/compute/functions.ts';
+import type { ReducedGroup, ReduceResult } from '../../../core/data/compute/partial.ts';
+import { checkRequest, type ReduceRequest } from '../../../core/data/compute/request.ts';
+import { screenFrom } from '../../../core/data/compute/screen.ts';
+import { decodeSeries } from '../../../core/data/compute/series-group.ts';
+import { invalidArgument, renameField } from '../../../core/base/errors.ts';
+import type { Millis, ShardId } from '../../../core/base/ids.ts';
+import { SEPARATOR } from '../../../core/data/model/labels.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { matchSeries, splitSelectors } from '../../../core/data/model/names.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import { each, type Work } from '../../../core/base/work.ts';
 import { checkPatterns, missingRows } from './check-request.ts';
 import { missingReason } from './list-hosts.ts';
 import { ceilMillis, floorMillis, parseInstant } from './timestamps.ts';

@@ -1,17 +1,17 @@
 // GET /api/v1/aggregate and /api/v1/topk. Results may be up to a second old, so that many viewers of one chart need only one query.
-import { invalidArgument, renameField } from '../../core/errors.ts';
-import { foreignLabelWarnings } from '../../core/foreign-patterns.ts';
-import { timeoutFactorFor } from '../../core/history/timeout-factor.ts';
-import type { Millis } from '../../core/ids.ts';
-import { labelsFrom } from '../../core/names.ts';
-import { vedette } from '../../core/proto.ts';
-import type { Clock } from '../../streams/clock.ts';
+import { invalidArgument, renameField } from '../../../core/base/errors.ts';
+import { foreignLabelWarnings } from '../../../core/base/text/foreign-patterns.ts';
+import { timeoutFactorFor } from '../../../core/data/history/timeout-factor.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { labelsFrom } from '../../../core/data/model/names.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
 import { toTimestamp } from './timestamps.ts';
-import type { Route } from '../api/http-route.ts';
+import type { Route } from '../../base/api/http-route.ts';
 import { nameWarnings, respelled } from './name-warnings.ts';
-import type { QueryPool } from '../api/query-client.ts';
-import { checkParameters, choiceOf, listOf, stepOf, timeOf } from '../api/query-parameters.ts';
-import { route } from '../api/route.ts';
+import type { QueryPool } from '../../base/api/query-client.ts';
+import { checkParameters, choiceOf, listOf, stepOf, timeOf } from '../../base/api/query-parameters.ts';
+import { route } from '../../base/api/route.ts';
 
 const DEFAULT_K = 10;
 

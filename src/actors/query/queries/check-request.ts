@@ -1,9 +1,9 @@
 // Validates the fields that several kinds of requests share.
-import { invalidArgument } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { globsLength } from '../../core/names.ts';
-import { vedette } from '../../core/proto.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { globsLength } from '../../../core/data/model/names.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
 
 /** @throws VedetteError INVALID_ARGUMENT if there are too many names or globs, or one is empty. */
 export function checkPatterns(

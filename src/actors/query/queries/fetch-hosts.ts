@@ -1,13 +1,13 @@
 // Fetches the list of hosts from the brokers. If a shard has no quorum, or no broker responds, the last known state is returned and marked.
-import { VedetteError } from '../../core/errors.ts';
-import { jobsFromProto } from '../../core/host-jobs.ts';
-import { vedette } from '../../core/proto.ts';
-import { countText } from '../../core/units.ts';
-import { listFromProto } from '../../core/services/host-service.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import { jobsFromProto } from '../../../core/data/model/host-jobs.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import { countText } from '../../../core/base/text/units.ts';
+import { listFromProto } from '../../../core/data/model/host-service.ts';
 import { compareDigests, type MarkedHost } from './host-digests.ts';
 import { fromTimestamp } from './timestamps.ts';
-import type { QueryPool } from '../api/query-client.ts';
-import type { Json } from '../api/table/json.ts';
+import type { QueryPool } from '../../base/api/query-client.ts';
+import type { Json } from '../../base/api/table/json.ts';
 
 const PAGE_HOSTS = 1_000;
 /** Fewer hosts are not worth a second request. The digests of more may not fit into one message. */

@@ -7,19 +7,19 @@
 // all shards then answers alone, using a third of the processor time. Otherwise the leaders are asked: a follower would have to ask its leader
 // for the commit index of each shard, which takes several times the processor time of one request to each leader. A follower does so only if
 // this broker does not know the leader or cannot reach it (queries/reach-shard.ts).
-import type { Part, PartRequest, ReadFrom } from '../../core/compute/codec.ts';
-import { unavailable } from '../../core/errors.ts';
-import { type BrokerId, type Millis, parseHostName, type ShardId } from '../../core/ids.ts';
-import { timeoutFactorFor } from '../../core/history/timeout-factor.ts';
-import { limits } from '../../core/limits.ts';
-import { currentActivity, during } from '../../streams/activity.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { repeat } from '../../streams/repeat.ts';
-import { whenAborted } from '../../streams/run-work.ts';
-import type { Directory } from '../shard/directory.ts';
+import type { Part, PartRequest, ReadFrom } from '../../../core/data/compute/codec.ts';
+import { unavailable } from '../../../core/base/errors.ts';
+import { type BrokerId, type Millis, parseHostName, type ShardId } from '../../../core/base/ids.ts';
+import { timeoutFactorFor } from '../../../core/data/history/timeout-factor.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { currentActivity, during } from '../../../streams/activity.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
+import { whenAborted } from '../../../streams/run-work.ts';
+import type { Directory } from '../../cluster/shard/directory.ts';
 import { missingReason, shardsOf } from './list-hosts.ts';
-import type { Shard } from '../shard/shard.ts';
-import type { CallOptions, MonitorClient } from '../api/monitor-client.ts';
+import type { Shard } from '../../cluster/shard/shard.ts';
+import type { CallOptions, MonitorClient } from '../../base/api/monitor-client.ts';
 import { isTransient, type ReachShard } from './reach-shard.ts';
 
 export interface Gathered<Result> {

@@ -4,13 +4,13 @@
 //
 // Invariant: a digest names every listed host of its shard, and a mark depends only on the content of a record. So brokers remember nothing
 // about callers, any replica can answer, and no change can be missed.
-import { cached } from '../../core/cached.ts';
-import type { HostRecord } from '../../core/frame.ts';
-import { hash32 } from '../../core/hash.ts';
-import type { Millis } from '../../core/ids.ts';
-import type { vedette } from '../../core/proto.ts';
-import type { Json } from '../api/table/json.ts';
-import { lastSeenOf, type Shard } from '../shard/shard.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { HostRecord } from '../../../core/data/model/frame.ts';
+import { hash32 } from '../../../core/base/hash.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import type { Json } from '../../base/api/table/json.ts';
+import { lastSeenOf, type Shard } from '../../cluster/shard/shard.ts';
 
 export interface MarkedHost {
   readonly host: Json<'Host'>;

@@ -1,16 +1,16 @@
 // The metrics of one host: its rows, or aggregated values if `step` or `fn` is given. Also handles batches of such requests.
-import { cached } from '../../core/cached.ts';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { parseHostId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { matchSeries } from '../../core/names.ts';
-import { vedette } from '../../core/proto.ts';
-import { seriesFromProto } from '../../core/series-codec.ts';
-import { each, mapped, SLICE, type Work } from '../../core/work.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { createPace, type Pace, runPaced } from '../../streams/run-work.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { parseHostId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { matchSeries } from '../../../core/data/model/names.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import { seriesFromProto } from '../../../core/data/model/series-codec.ts';
+import { each, mapped, SLICE, type Work } from '../../../core/base/work.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { createPace, type Pace, runPaced } from '../../../streams/run-work.ts';
 import { runBatch } from './many-metrics.ts';
-import type { Route } from '../api/http-route.ts';
+import type { Route } from '../../base/api/http-route.ts';
 import {
   askAggregate,
   completeJson,
@@ -20,10 +20,10 @@ import {
   rangeOf,
 } from './aggregate-routes.ts';
 import { nameWarnings } from './name-warnings.ts';
-import type { QueryPool } from '../api/query-client.ts';
-import { checkParameters, listOf, stepOf } from '../api/query-parameters.ts';
-import { route } from '../api/route.ts';
-import type { Json } from '../api/table/json.ts';
+import type { QueryPool } from '../../base/api/query-client.ts';
+import { checkParameters, listOf, stepOf } from '../../base/api/query-parameters.ts';
+import { route } from '../../base/api/route.ts';
+import type { Json } from '../../base/api/table/json.ts';
 
 const PAGE_ROWS = 10_000;
 

@@ -1,12 +1,12 @@
 // GET /api/v1/hosts. docs/protocol.md describes the responses.
-import { remembered } from '../../core/cached.ts';
-import { VedetteError } from '../../core/errors.ts';
-import { parseHostId } from '../../core/ids.ts';
-import type { Route } from '../api/http-route.ts';
-import { createListChanges } from '../api/list-changes.ts';
+import { remembered } from '../../../core/base/cached.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import { parseHostId } from '../../../core/base/ids.ts';
+import type { Route } from '../../base/api/http-route.ts';
+import { createListChanges } from '../../base/api/list-changes.ts';
 import { createFetchHosts, type HostAnswer } from './fetch-hosts.ts';
-import type { QueryPool } from '../api/query-client.ts';
-import { route } from '../api/route.ts';
+import type { QueryPool } from '../../base/api/query-client.ts';
+import { route } from '../../base/api/route.ts';
 
 /** Otherwise every heartbeat would be a change. */
 const lastingText = remembered((host: HostAnswer): string =>

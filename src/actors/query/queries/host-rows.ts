@@ -1,14 +1,14 @@
 // The rows of one host in a range of time, page by page. If the labels of its series do not fit into one page, all pages of the first group of
 // series come first, then those of the second, and so on (reader/series-groups.ts).
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { type HostId, type Millis, parseHostId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { matchSeries } from '../../core/names.ts';
-import { vedette } from '../../core/proto.ts';
-import type { SeriesGroup } from '../../core/series/series-index.ts';
-import type { Pace } from '../../streams/run-work.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { type HostId, type Millis, parseHostId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { matchSeries } from '../../../core/data/model/names.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import type { SeriesGroup } from '../../../core/data/series/series-index.ts';
+import type { Pace } from '../../../streams/run-work.ts';
 import type { Reader } from '../reader/reader.ts';
-import type { Shard, WindowRead } from '../shard/shard.ts';
+import type { Shard, WindowRead } from '../../cluster/shard/shard.ts';
 import { checkPatterns, missingRows } from './check-request.ts';
 import { decodePageToken, encodePageToken } from './page-token.ts';
 import { ceilMillis, floorMillis, isAfter, parseInstant } from './timestamps.ts';

@@ -1,23 +1,23 @@
 // Lists the hosts of all shards, sorted by id, page by page. Each broker gets one request for all shards that it leads. With eventual
 // consistency, the reader's copy or any replica may answer instead. Shards that could not be read are tried again until the deadline, and then reported
 // as missing.
-import { listToProto } from '../../core/services/host-service.ts';
-import { invalidArgument } from '../../core/errors.ts';
-import type { HostRecord } from '../../core/frame.ts';
-import { agentsToProto } from '../../core/host-codec.ts';
-import { jobsToProto } from '../../core/host-jobs.ts';
-import { type BrokerId, type HostId, type Millis, parseHostId, type ShardId } from '../../core/ids.ts';
-import { isLeaving } from '../../core/kubernetes/leaving.ts';
-import { limits } from '../../core/limits.ts';
-import { learnHosts, matchHosts } from '../../core/own-hosts.ts';
-import type { vedette } from '../../core/proto.ts';
-import { shortList } from '../../core/units.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { runWork } from '../../streams/run-work.ts';
-import { withTimeout } from '../../streams/with-timeout.ts';
-import type { Directory } from '../shard/directory.ts';
+import { listToProto } from '../../../core/data/model/host-service.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import type { HostRecord } from '../../../core/data/model/frame.ts';
+import { agentsToProto } from '../../../core/data/model/host-codec.ts';
+import { jobsToProto } from '../../../core/data/model/host-jobs.ts';
+import { type BrokerId, type HostId, type Millis, parseHostId, type ShardId } from '../../../core/base/ids.ts';
+import { isLeaving } from '../../../core/host/kubernetes/leaving.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { learnHosts, matchHosts } from '../../../core/data/model/own-hosts.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import { shortList } from '../../../core/base/text/units.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { runWork } from '../../../streams/run-work.ts';
+import { withTimeout } from '../../../streams/time/with-timeout.ts';
+import type { Directory } from '../../cluster/shard/directory.ts';
 import type { Reader } from '../reader/reader.ts';
-import { lastSeenOf, type Shard } from '../shard/shard.ts';
+import { lastSeenOf, type Shard } from '../../cluster/shard/shard.ts';
 import { checkPatterns, isEventual } from './check-request.ts';
 import { digestOf, markOfHost } from './host-digests.ts';
 import { decodePageToken, encodePageToken } from './page-token.ts';

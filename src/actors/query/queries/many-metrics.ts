@@ -1,11 +1,11 @@
 // BatchGetMetrics and StreamMetrics: rows of many hosts, or of a long range, in one call. Both use GetMetrics.
 import { firstValueFrom, race } from 'rxjs';
-import { errorJson, invalidArgument, VedetteError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { vedette } from '../../core/proto.ts';
-import { forEachConcurrently } from '../../streams/concurrency.ts';
-import type { Sink } from '../../streams/sink.ts';
-import type { CallContext, MonitorService } from '../api/monitor-service.ts';
+import { errorJson, invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import { forEachConcurrently } from '../../../streams/concurrency.ts';
+import type { Sink } from '../../../streams/sink.ts';
+import type { CallContext, MonitorService } from '../../base/api/monitor-service.ts';
 
 type GetMetrics = MonitorService['getMetrics'];
 

@@ -1,25 +1,25 @@
 // Warns about names in a query that nobody reports. Such a query is valid, but its empty answer looks like missing data.
-import { cached } from '../../core/cached.ts';
-import { nearest } from '../../core/did-you-mean.ts';
-import { VedetteError } from '../../core/errors.ts';
-import { foreignHint, foreignLabelWarnings } from '../../core/foreign-patterns.ts';
-import type { SeriesDefinition } from '../../core/frame.ts';
-import { DISK_USE, FULLEST_DISK } from '../../core/host-figures/fullest-disk.ts';
-import { labelsOfHost } from '../../core/labels.ts';
-import { hasName, misplacedLabels } from '../../core/misplaced-labels.ts';
-import { promqlLabel } from '../../core/prometheus/names.ts';
-import { compileGlob, matchSeries, parseSelector } from '../../core/names.ts';
-import { nearestMetric } from '../../core/nearest-metric.ts';
-import { inStoredSpelling } from '../../core/other-spelling.ts';
-import { namesOfHost } from '../../core/own-hosts.ts';
-import { stemOf } from '../../core/prometheus/names.ts';
-import { vedette } from '../../core/proto.ts';
-import { each } from '../../core/work.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { runWork } from '../../streams/run-work.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { nearest } from '../../../core/base/text/did-you-mean.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import { foreignHint, foreignLabelWarnings } from '../../../core/base/text/foreign-patterns.ts';
+import type { SeriesDefinition } from '../../../core/data/model/frame.ts';
+import { DISK_USE, FULLEST_DISK } from '../../../core/data/host-figures/fullest-disk.ts';
+import { labelsOfHost } from '../../../core/data/model/labels.ts';
+import { hasName, misplacedLabels } from '../../../core/data/model/misplaced-labels.ts';
+import { promqlLabel } from '../../../core/data/prometheus/names.ts';
+import { compileGlob, matchSeries, parseSelector } from '../../../core/data/model/names.ts';
+import { nearestMetric } from '../../../core/data/model/nearest-metric.ts';
+import { inStoredSpelling } from '../../../core/data/model/other-spelling.ts';
+import { namesOfHost } from '../../../core/data/model/own-hosts.ts';
+import { stemOf } from '../../../core/data/prometheus/names.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import { each } from '../../../core/base/work.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { runWork } from '../../../streams/run-work.ts';
 import { toTimestamp } from './timestamps.ts';
 import { createFetchHosts } from './fetch-hosts.ts';
-import type { QueryPool } from '../api/query-client.ts';
+import type { QueryPool } from '../../base/api/query-client.ts';
 
 export interface QueriedNames {
   /** Selectors without a result. */

@@ -1,6 +1,6 @@
 // Page tokens. They are opaque to clients, valid only for the same request, and work on every broker.
-import { invalidArgument } from '../../core/errors.ts';
-import { hash32 } from '../../core/hash.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { hash32 } from '../../../core/base/hash.ts';
 
 const VERSION = 1;
 

@@ -1,17 +1,17 @@
 // GET /api/v1/programs: the busiest programs of the fleet, from aggregates of their series.
-import { limits } from '../../core/limits.ts';
-import { labelsFrom } from '../../core/names.ts';
-import { OTHER, PROGRAM_CPU, PROGRAM_MEMORY, PROGRAM_NAME } from '../../core/programs/program.ts';
-import { highest, meansOf, type RankedProgram, totalsOf, workloadsOf } from '../../core/programs/ranking.ts';
-import type { vedette } from '../../core/proto.ts';
-import { parseCount } from '../../core/units.ts';
-import { mapped, type Work } from '../../core/work.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { runWork } from '../../streams/run-work.ts';
-import type { Route } from '../api/http-route.ts';
-import type { QueryPool } from '../api/query-client.ts';
-import { checkParameters, choiceOf, listOf } from '../api/query-parameters.ts';
-import { route } from '../api/route.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { labelsFrom } from '../../../core/data/model/names.ts';
+import { OTHER, PROGRAM_CPU, PROGRAM_MEMORY, PROGRAM_NAME } from '../../../core/data/model/program.ts';
+import { highest, meansOf, type RankedProgram, totalsOf, workloadsOf } from '../../../core/host/programs/ranking.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import { parseCount } from '../../../core/base/text/units.ts';
+import { mapped, type Work } from '../../../core/base/work.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { runWork } from '../../../streams/run-work.ts';
+import type { Route } from '../../base/api/http-route.ts';
+import type { QueryPool } from '../../base/api/query-client.ts';
+import { checkParameters, choiceOf, listOf } from '../../base/api/query-parameters.ts';
+import { route } from '../../base/api/route.ts';
 import { askAggregate, completeJson, estimateJson, rangeOf } from './aggregate-routes.ts';
 import { nameWarnings } from './name-warnings.ts';
 

@@ -1,17 +1,17 @@
 // Queries for the rows of a host, and the lists of hosts and brokers. A replica on this broker answers, or another broker.
-import type { Clock } from '../../streams/clock.ts';
-import { createPace } from '../../streams/run-work.ts';
-import type { Directory } from '../shard/directory.ts';
-import type { MonitorService } from '../api/monitor-service.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { createPace } from '../../../streams/run-work.ts';
+import type { Directory } from '../../cluster/shard/directory.ts';
+import type { MonitorService } from '../../base/api/monitor-service.ts';
 import { isEventual } from './check-request.ts';
 import { createListHosts } from './list-hosts.ts';
 import { parseRowsQuery, readPage } from './host-rows.ts';
 import { batchGetMetrics, streamMetrics } from './many-metrics.ts';
 import type { ReachShard, ShardQuery } from './reach-shard.ts';
 import type { Reader } from '../reader/reader.ts';
-import { unavailable } from '../../core/errors.ts';
-import { timeoutFactorFor } from '../../core/history/timeout-factor.ts';
-import type { vedette } from '../../core/proto.ts';
+import { unavailable } from '../../../core/base/errors.ts';
+import { timeoutFactorFor } from '../../../core/data/history/timeout-factor.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
 
 export type Queries = Pick<
   MonitorService,

@@ -1,14 +1,14 @@
 // Finds the replica that answers a query: the leader of the shard, here or on another broker, with retries while the leader changes; or any
 // replica, if that is enough. If the link to the leader is broken, another replica answers, after it has asked the leader what is committed.
-import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
-import type { BrokerId, Millis, ShardId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { withTimeout } from '../../streams/with-timeout.ts';
-import type { Directory } from '../shard/directory.ts';
-import type { CallOptions, MonitorClient } from '../api/monitor-client.ts';
-import type { Shard } from '../shard/shard.ts';
-import { sleep } from '../../streams/sleep.ts';
+import { describeError, unavailable, VedetteError } from '../../../core/base/errors.ts';
+import type { BrokerId, Millis, ShardId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { withTimeout } from '../../../streams/time/with-timeout.ts';
+import type { Directory } from '../../cluster/shard/directory.ts';
+import type { CallOptions, MonitorClient } from '../../base/api/monitor-client.ts';
+import type { Shard } from '../../cluster/shard/shard.ts';
+import { sleep } from '../../../streams/time/sleep.ts';
 
 /** Two ways to answer a query: from a replica here, or by a request to another broker. */
 export interface ShardQuery<T> {

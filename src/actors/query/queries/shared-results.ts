@@ -5,10 +5,10 @@
 //
 // Invariant: unless the caller accepts an older result, the run whose result it gets started after its call. For each key at most one
 // run is going on, and one waits to start. A run is cancelled when all its callers have left.
-import { cached } from '../../core/cached.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { whenAborted } from '../../streams/run-work.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { whenAborted } from '../../../streams/run-work.ts';
 
 export interface SharedFigures {
   /** Queries answered by a run that another query had started. */

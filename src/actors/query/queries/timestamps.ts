@@ -1,6 +1,6 @@
 // Converts between google.protobuf.Timestamp and milliseconds.
-import { invalidArgument } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
 
 export interface Instant {
   readonly seconds: number;

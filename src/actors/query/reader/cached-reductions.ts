@@ -6,23 +6,23 @@
 // Invariant: a result is watched from before its rows are read. It is dropped when one of its shards applies a row of one of its hosts in its
 // range, deletes such a host, changes labels that it depends on, restores a snapshot, or stops.
 import { merge } from 'rxjs';
-import { cached } from '../../core/cached.ts';
-import { CELL } from '../../core/compute/cells.ts';
-import { decodePart, encodePart } from '../../core/compute/codec.ts';
-import { usesLabels } from '../../core/compute/groups.ts';
-import type { PartialResult } from '../../core/compute/partial.ts';
-import { type ReduceRequest, stepsOf } from '../../core/compute/request.ts';
-import { crc32c } from '../../core/crc32c.ts';
-import type { AppliedEntry, HostRecord } from '../../core/frame.ts';
-import type { HostId, Millis } from '../../core/ids.ts';
-import { labelsOfHost } from '../../core/labels.ts';
-import { limits } from '../../core/limits.ts';
-import { sameLabels } from '../../core/names.ts';
-import { matchHostNames } from '../../core/own-hosts.ts';
-import { finish } from '../../core/work.ts';
-import { consume } from '../../streams/channel.ts';
-import type { RedisReads } from '../redis/redis-reads.ts';
-import type { Shard } from '../shard/shard.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { CELL } from '../../../core/data/compute/cells.ts';
+import { decodePart, encodePart } from '../../../core/data/compute/codec.ts';
+import { usesLabels } from '../../../core/data/compute/groups.ts';
+import type { PartialResult } from '../../../core/data/compute/partial.ts';
+import { type ReduceRequest, stepsOf } from '../../../core/data/compute/request.ts';
+import { crc32c } from '../../../core/base/crc32c.ts';
+import type { AppliedEntry, HostRecord } from '../../../core/data/model/frame.ts';
+import type { HostId, Millis } from '../../../core/base/ids.ts';
+import { labelsOfHost } from '../../../core/data/model/labels.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { sameLabels } from '../../../core/data/model/names.ts';
+import { matchHostNames } from '../../../core/data/model/own-hosts.ts';
+import { finish } from '../../../core/base/work.ts';
+import { consume } from '../../../streams/channel.ts';
+import type { RedisReads } from '../../storage/redis/redis-reads.ts';
+import type { Shard } from '../../cluster/shard/shard.ts';
 
 export type WatchedShard = Pick<Shard, 'id' | 'hosts' | 'applied' | 'restored'>;
 

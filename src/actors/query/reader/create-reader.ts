@@ -1,14 +1,14 @@
 // Assembles the reader (reader.ts) from its sources.
-import type { PartialResult } from '../../core/compute/partial.ts';
-import { checkRequest, type ReduceRequest } from '../../core/compute/request.ts';
-import { hostTestOf } from '../../core/compute/screen.ts';
-import { unavailable } from '../../core/errors.ts';
-import type { HostId } from '../../core/ids.ts';
-import { isOwnHost, learnHosts, matchHostNames } from '../../core/own-hosts.ts';
-import { hostsOf } from '../../core/prometheus/selector.ts';
-import { type Pace, runPaced } from '../../streams/run-work.ts';
-import type { PublishedAggregates } from '../redis/published-aggregates.ts';
-import type { RedisReads } from '../redis/redis-reads.ts';
+import type { PartialResult } from '../../../core/data/compute/partial.ts';
+import { checkRequest, type ReduceRequest } from '../../../core/data/compute/request.ts';
+import { hostTestOf } from '../../../core/data/compute/screen.ts';
+import { unavailable } from '../../../core/base/errors.ts';
+import type { HostId } from '../../../core/base/ids.ts';
+import { isOwnHost, learnHosts, matchHostNames } from '../../../core/data/model/own-hosts.ts';
+import { hostsOf } from '../../../core/data/prometheus/selector.ts';
+import { type Pace, runPaced } from '../../../streams/run-work.ts';
+import type { PublishedAggregates } from '../../storage/redis/published-aggregates.ts';
+import type { RedisReads } from '../../storage/redis/redis-reads.ts';
 import { createCachedReductions, type WatchedShard } from './cached-reductions.ts';
 import { reduceMemory } from './plan.ts';
 import { listLabels, listSeries } from './list-series.ts';

@@ -4,14 +4,14 @@
 //                                                                               ├───── memory ───── end
 //
 // The files are asked only for the hosts of which memory lacks something.
-import { cached } from '../../core/cached.ts';
-import type { SeriesDefinition } from '../../core/frame.ts';
-import type { FoundSeries } from '../../core/history/found-series.ts';
-import type { HostId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { identityOf } from '../../core/prometheus/selector.ts';
-import { each, type Work } from '../../core/work.ts';
-import type { HistorySeries } from '../history/history-store.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { SeriesDefinition } from '../../../core/data/model/frame.ts';
+import type { FoundSeries } from '../../../core/data/history/found-series.ts';
+import type { HostId, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { identityOf } from '../../../core/data/prometheus/selector.ts';
+import { each, type Work } from '../../../core/base/work.ts';
+import type { HistorySeries } from '../../storage/history/history-store.ts';
 import type { ReadableShard, SeriesQuery, TimeRange } from './reader.ts';
 import { cutAfter, storedHosts } from './sources.ts';
 

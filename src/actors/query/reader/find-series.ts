@@ -1,16 +1,16 @@
 // Finds the hosts and series of a query in memory. A host may be in the window of its shard, in its series store, or in both, and so may a
 // series: its older samples came as rows.
-import { cached } from '../../core/cached.ts';
-import type { Schema, SeriesDefinition } from '../../core/frame.ts';
-import type { HostId, Millis } from '../../core/ids.ts';
-import { isGlob, matchNames, matchSeries, parseSelector } from '../../core/names.ts';
-import { identityOf, type SeriesSelector } from '../../core/prometheus/selector.ts';
-import type { Indexed } from '../../core/series/series-index.ts';
-import { each, SLICE, type Work } from '../../core/work.ts';
-import type { TimesAndValues } from '../shard/series/series-memory.ts';
-import type { SeriesHost, SeriesStore, StoredSeries } from '../shard/series/series-store.ts';
-import type { HotWindow } from '../shard/shard.ts';
-import type { SampledSeries } from '../shard/window/read-series.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { Schema, SeriesDefinition } from '../../../core/data/model/frame.ts';
+import type { HostId, Millis } from '../../../core/base/ids.ts';
+import { isGlob, matchNames, matchSeries, parseSelector } from '../../../core/data/model/names.ts';
+import { identityOf, type SeriesSelector } from '../../../core/data/prometheus/selector.ts';
+import type { Indexed } from '../../../core/data/series/series-index.ts';
+import { each, SLICE, type Work } from '../../../core/base/work.ts';
+import type { TimesAndValues } from '../../cluster/shard/series/series-memory.ts';
+import type { SeriesHost, SeriesStore, StoredSeries } from '../../cluster/shard/series/series-store.ts';
+import type { HotWindow } from '../../cluster/shard/shard.ts';
+import type { SampledSeries } from '../../cluster/shard/window/read-series.ts';
 import type { ReadableShard, SeriesQuery, TimeRange } from './reader.ts';
 import { storedFloor } from './sources.ts';
 
@@ -84,7 +84,7 @@ export function candidatesOf(hosts: readonly FoundHost[], { matchers }: SeriesSe
     : candidates;
 }
 
-/** Adds their stored series to hosts of one shard. @param metrics series selectors (core/names.ts). */
+/** Adds their stored series to hosts of one shard. @param metrics series selectors (core/data/model/names.ts). */
 export function* addMetrics(
   hosts: readonly FoundHost[],
   metrics: readonly string[],
@@ -198,7 +198,7 @@ function* rowsInBatches(
   for (const batch of batches) yield read((schema) => batch.get(schema) ?? []);
 }
 
-/** @param metrics series selectors (core/names.ts). */
+/** @param metrics series selectors (core/data/model/names.ts). */
 export function columnsOfMetrics(metrics: readonly string[]): ColumnsOf {
   const isWanted = matchSeries(metrics);
   const known = new WeakMap<Schema, readonly number[]>();

@@ -1,15 +1,15 @@
 // The first samples that each series has in memory after the cut (sources.ts). The growth of a counter across the cut needs them, however
 // long the series was silent.
-import { cached } from '../../core/cached.ts';
-import type { ReduceRequest } from '../../core/compute/request.ts';
-import type { SampleRecord, SeriesDefinition } from '../../core/frame.ts';
-import { temporarySchema } from '../../core/history/host-entries.ts';
-import { firstAtLeast } from '../../core/history/series-runs.ts';
-import type { HostId, Millis } from '../../core/ids.ts';
-import { seriesKey } from '../../core/names.ts';
-import { matchHostNames } from '../../core/own-hosts.ts';
-import type { Work } from '../../core/work.ts';
-import type { TimesAndValues } from '../shard/series/series-memory.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { ReduceRequest } from '../../../core/data/compute/request.ts';
+import type { SampleRecord, SeriesDefinition } from '../../../core/data/model/frame.ts';
+import { temporarySchema } from '../../../core/data/history/host-entries.ts';
+import { firstAtLeast } from '../../../core/data/history/series-runs.ts';
+import type { HostId, Millis } from '../../../core/base/ids.ts';
+import { seriesKey } from '../../../core/data/model/names.ts';
+import { matchHostNames } from '../../../core/data/model/own-hosts.ts';
+import type { Work } from '../../../core/base/work.ts';
+import type { TimesAndValues } from '../../cluster/shard/series/series-memory.ts';
 import { addMetrics, type ColumnsOf, columnsOfMetrics, type FoundHost, foundHost } from './find-series.ts';
 import { later, missingAt, partsOf } from './find-series.ts';
 import { measuredOf } from './join-samples.ts';

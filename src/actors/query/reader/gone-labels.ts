@@ -1,14 +1,14 @@
 // A target that is gone has no record, and so no labels. An aggregate that uses labels reads them from its `up` and `target_info` instead.
-import { cached } from '../../core/cached.ts';
-import { usesLabels } from '../../core/compute/groups.ts';
-import type { ReduceRequest } from '../../core/compute/request.ts';
-import type { HostId } from '../../core/ids.ts';
-import { joinLabels, type Labels } from '../../core/labels.ts';
-import { limits } from '../../core/limits.ts';
-import { matchHostNames, NO_HOST } from '../../core/own-hosts.ts';
-import { selectSeries } from '../../core/prometheus/selector.ts';
-import { each, finish } from '../../core/work.ts';
-import { type Pace, runPaced } from '../../streams/run-work.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { usesLabels } from '../../../core/data/compute/groups.ts';
+import type { ReduceRequest } from '../../../core/data/compute/request.ts';
+import type { HostId } from '../../../core/base/ids.ts';
+import { joinLabels, type Labels } from '../../../core/data/model/labels.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { matchHostNames, NO_HOST } from '../../../core/data/model/own-hosts.ts';
+import { selectSeries } from '../../../core/data/prometheus/selector.ts';
+import { each, finish } from '../../../core/base/work.ts';
+import { type Pace, runPaced } from '../../../streams/run-work.ts';
 import { later } from './find-series.ts';
 import type { WithGone } from './gone-targets.ts';
 import { listSeries } from './list-series.ts';

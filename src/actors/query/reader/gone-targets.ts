@@ -1,7 +1,7 @@
 // A target that is gone has neither a record nor a floor in its shard (shard/hosts/drop-records.ts). So before a query reads a range that may
 // have samples of such targets, it asks the files for their names.
-import { VedetteError } from '../../core/errors.ts';
-import type { HostId, Millis } from '../../core/ids.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import type { HostId, Millis } from '../../../core/base/ids.ts';
 import { later } from './find-series.ts';
 import type { ReadableShard, SeriesSet, TimeRange } from './reader.ts';
 import type { Files } from './sources.ts';

@@ -1,9 +1,9 @@
 // Joins the samples that a series has in memory. Of two samples with the same time, the one that was written later counts: the store wins
 // over rows.
-import type { Samples } from '../../core/promql/samples.ts';
-import { endsOf } from '../../core/promql/staleness.ts';
-import { isMeasured, STALE } from '../../core/series/sample-record.ts';
-import { filtered, NO_SAMPLES, overlaid, type TimesAndValues } from '../../core/series/sorted-samples.ts';
+import type { Samples } from '../../../core/data/promql/samples.ts';
+import { endsOf } from '../../../core/data/promql/staleness.ts';
+import { isMeasured, STALE } from '../../../core/data/series/sample-record.ts';
+import { filtered, NO_SAMPLES, overlaid, type TimesAndValues } from '../../../core/data/series/sorted-samples.ts';
 import type { SeriesParts } from './find-series.ts';
 
 const NONE = new Float64Array(0);

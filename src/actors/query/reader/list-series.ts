@@ -1,14 +1,14 @@
 // Lists the series that a PromQL selector matches, or the names or values of their labels. No samples are read from memory: the schemas of
 // the window and the index of the store answer.
-import { VedetteError } from '../../core/errors.ts';
-import type { Schema } from '../../core/frame.ts';
-import type { Millis } from '../../core/ids.ts';
-import { identityOf, labelsOf, labelTexts, lacksText } from '../../core/prometheus/selector.ts';
-import { instanceOf } from '../../core/prometheus/series.ts';
-import type { Labels } from '../../core/promql/samples.ts';
-import { each, mapped, SLICE, type Work } from '../../core/work.ts';
-import { type Pace, runPaced } from '../../streams/run-work.ts';
-import type { StoredSeries } from '../shard/series/series-store.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import type { Schema } from '../../../core/data/model/frame.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { identityOf, labelsOf, labelTexts, lacksText } from '../../../core/data/prometheus/selector.ts';
+import { instanceOf } from '../../../core/data/prometheus/series.ts';
+import type { Labels } from '../../../core/data/promql/samples.ts';
+import { each, mapped, SLICE, type Work } from '../../../core/base/work.ts';
+import { type Pace, runPaced } from '../../../streams/run-work.ts';
+import type { StoredSeries } from '../../cluster/shard/series/series-store.ts';
 import { byHostAndIdentity, type FiledByHost, selectFiles } from './filed-series.ts';
 import { BATCH_SERIES, candidatesOf, findSelected, type FoundHost, later, missingAt } from './find-series.ts';
 import { foundHost, overlaps, selectHosts } from './find-series.ts';

@@ -1,20 +1,20 @@
-// Reduces the rows in memory. `plan` turns a request into a job for `reduce` (core/compute/job.ts). It runs on the main thread, so it only
+// Reduces the rows in memory. `plan` turns a request into a job for `reduce` (core/data/compute/job.ts). It runs on the main thread, so it only
 // looks at hosts and schemas. `reduce` finds the chunks itself.
-import { cached } from '../../core/cached.ts';
-import type { Schema, SeriesDefinition } from '../../core/frame.ts';
-import type { HostId } from '../../core/ids.ts';
-import { matchSeries } from '../../core/names.ts';
-import { matchHostNames } from '../../core/own-hosts.ts';
-import { CELL } from '../../core/compute/cells.ts';
-import type { Job, Reduced } from '../../core/compute/job.ts';
-import type { PartialGroup, PartialResult } from '../../core/compute/partial.ts';
-import { checkCells, type ReduceRequest, stepsOf } from '../../core/compute/request.ts';
-import type { HostTest } from '../../core/compute/screen.ts';
-import type { WindowMemory } from '../shard/window/window-budget.ts';
-import { Groups, hostKey, joinedKey, selectLabels, seriesGroupKey } from '../../core/compute/groups.ts';
-import { labelsOfHost } from '../../core/labels.ts';
-import { mapped, SLICE, type Work } from '../../core/work.ts';
-import { type Pace, runPaced } from '../../streams/run-work.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { Schema, SeriesDefinition } from '../../../core/data/model/frame.ts';
+import type { HostId } from '../../../core/base/ids.ts';
+import { matchSeries } from '../../../core/data/model/names.ts';
+import { matchHostNames } from '../../../core/data/model/own-hosts.ts';
+import { CELL } from '../../../core/data/compute/cells.ts';
+import type { Job, Reduced } from '../../../core/data/compute/job.ts';
+import type { PartialGroup, PartialResult } from '../../../core/data/compute/partial.ts';
+import { checkCells, type ReduceRequest, stepsOf } from '../../../core/data/compute/request.ts';
+import type { HostTest } from '../../../core/data/compute/screen.ts';
+import type { WindowMemory } from '../../cluster/shard/window/window-budget.ts';
+import { Groups, hostKey, joinedKey, selectLabels, seriesGroupKey } from '../../../core/data/compute/groups.ts';
+import { labelsOfHost } from '../../../core/data/model/labels.ts';
+import { mapped, SLICE, type Work } from '../../../core/base/work.ts';
+import { type Pace, runPaced } from '../../../streams/run-work.ts';
 import { later } from './find-series.ts';
 import type { ReadableShard } from './reader.ts';
 import { findStoredHosts, reduceStored } from './reduce-stored.ts';

@@ -1,10 +1,10 @@
 // The rows of a host in a range: older ones from files, and newer ones from memory or Redis.
-import type { HostId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { matchSeries, seriesKey } from '../../core/names.ts';
-import { type Pace, runPaced } from '../../streams/run-work.ts';
-import type { RedisReads } from '../redis/redis-reads.ts';
-import type { Shard, WindowColumn, WindowRead } from '../shard/shard.ts';
+import type { HostId, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { matchSeries, seriesKey } from '../../../core/data/model/names.ts';
+import { type Pace, runPaced } from '../../../streams/run-work.ts';
+import type { RedisReads } from '../../storage/redis/redis-reads.ts';
+import type { Shard, WindowColumn, WindowRead } from '../../cluster/shard/shard.ts';
 import { later } from './find-series.ts';
 import type { ReadableShard, RowQuery } from './reader.ts';
 import { onlyGroup } from './series-groups.ts';

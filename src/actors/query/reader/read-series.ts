@@ -1,16 +1,16 @@
 // The samples of the series that a PromQL selector matches. Files and memory both give their samples, and each series is joined by time.
-import { invalidArgument } from '../../core/errors.ts';
-import { minuteOf } from '../../core/history/detail.ts';
-import type { FiledSeries, FoundSamples, TooMany } from '../../core/history/found-series.ts';
-import { hostMetrics } from '../../core/host-metrics.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { identityOf, labelsOf } from '../../core/prometheus/selector.ts';
-import { between } from '../../core/series/sorted-samples.ts';
-import { each, type Work } from '../../core/work.ts';
-import { type Pace, runPaced } from '../../streams/run-work.ts';
-import type { HistorySamples } from '../history/history-store.ts';
-import type { StoredSeries } from '../shard/series/series-store.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { minuteOf } from '../../../core/data/history/detail.ts';
+import type { FiledSeries, FoundSamples, TooMany } from '../../../core/data/history/found-series.ts';
+import { hostMetrics } from '../../../core/data/model/host-metrics.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { identityOf, labelsOf } from '../../../core/data/prometheus/selector.ts';
+import { between } from '../../../core/data/series/sorted-samples.ts';
+import { each, type Work } from '../../../core/base/work.ts';
+import { type Pace, runPaced } from '../../../streams/run-work.ts';
+import type { HistorySamples } from '../../storage/history/history-store.ts';
+import type { StoredSeries } from '../../cluster/shard/series/series-store.ts';
 import { leftForMemory, selectFiles } from './filed-series.ts';
 import { BATCH_SERIES, findSelected, type FoundHost, foundHost, later } from './find-series.ts';
 import { missingAt, partsOf, type SeriesParts, storedSeriesOf } from './find-series.ts';

@@ -8,16 +8,16 @@
 // Invariants
 //   1. A series is in a result once, and so is each of its samples, wherever they are kept.
 //   2. If a source fails, the others answer. `missingThroughMs` then says which rows the result may lack.
-import type { PartialResult, ReduceResult } from '../../core/compute/partial.ts';
-import type { ReduceRequest } from '../../core/compute/request.ts';
-import type { HostRecord, SeriesDefinition } from '../../core/frame.ts';
-import type { Detail } from '../../core/history/detail.ts';
-import type { HostId, Millis } from '../../core/ids.ts';
-import type { SeriesSelector } from '../../core/prometheus/selector.ts';
-import type { Labels, Samples } from '../../core/promql/samples.ts';
-import type { SeriesGroup } from '../../core/series/series-index.ts';
-import type { Pace } from '../../streams/run-work.ts';
-import type { Shard, WindowRead } from '../shard/shard.ts';
+import type { PartialResult, ReduceResult } from '../../../core/data/compute/partial.ts';
+import type { ReduceRequest } from '../../../core/data/compute/request.ts';
+import type { HostRecord, SeriesDefinition } from '../../../core/data/model/frame.ts';
+import type { Detail } from '../../../core/data/history/detail.ts';
+import type { HostId, Millis } from '../../../core/base/ids.ts';
+import type { SeriesSelector } from '../../../core/data/prometheus/selector.ts';
+import type { Labels, Samples } from '../../../core/data/promql/samples.ts';
+import type { SeriesGroup } from '../../../core/data/series/series-index.ts';
+import type { Pace } from '../../../streams/run-work.ts';
+import type { Shard, WindowRead } from '../../cluster/shard/shard.ts';
 
 export interface ReadableShard extends Pick<Shard, 'id' | 'window' | 'series' | 'hosts' | 'hasDropped' | 'isStopped'> {
   /** Within the reader: the targets in the files of a query's range that memory may no longer know (gone-targets.ts). */
@@ -34,7 +34,7 @@ export interface TimeRange {
 
 export interface RowQuery extends TimeRange {
   readonly host: HostId;
-  /** Series selectors (core/names.ts). Empty selects all. */
+  /** Series selectors (core/data/model/names.ts). Empty selects all. */
   readonly metrics: readonly string[];
   readonly maxRows: number;
   /** True if Redis must not answer, because the caller compares the result with it. */
@@ -64,7 +64,7 @@ export interface HostSeries {
   readonly labels: Labels;
 }
 
-/** Samples of which some may be summaries (core/history/detail.ts). */
+/** Samples of which some may be summaries (core/data/history/detail.ts). */
 export interface SummarizedSamples extends Samples {
   /** If some values are sums, the number of samples in each value. */
   readonly counts?: Float64Array;
@@ -123,7 +123,7 @@ export interface Reader {
   /** @throws VedetteError INVALID_ARGUMENT if even an estimate needs too much; RESOURCE_EXHAUSTED like `reduce`. The batches may throw, too. */
   samples(shards: readonly ReadableShard[], query: SampleQuery, pace: Pace): Promise<SampleSet>;
   /**
-   * Reduces the rows that these shards have applied so far. `merge` (core/compute/partial.ts) makes a result of it.
+   * Reduces the rows that these shards have applied so far. `merge` (core/data/compute/partial.ts) makes a result of it.
    * @throws VedetteError INVALID_ARGUMENT naming the field; RESOURCE_EXHAUSTED if memory is short, or too many queries are waiting.
    */
   reduce(shards: readonly ReadableShard[], request: ReduceRequest, pace?: Pace): Promise<PartialResult>;

@@ -1,21 +1,21 @@
-// Aggregates over a time range that memory does not cover. Files give the accumulators (core/compute/cells.ts) before the cut (sources.ts), and
+// Aggregates over a time range that memory does not cover. Files give the accumulators (core/data/compute/cells.ts) before the cut (sources.ts), and
 // memory gives the others. They are merged group by group.
-import { cached } from '../../core/cached.ts';
-import { CELL, mergeCell, momentOf, valueOf } from '../../core/compute/cells.ts';
-import { parseFunction } from '../../core/compute/functions.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { CELL, mergeCell, momentOf, valueOf } from '../../../core/data/compute/cells.ts';
+import { parseFunction } from '../../../core/data/compute/functions.ts';
 import {
   groupsByKey,
   mergeGroups,
   type PartialGroup,
   type PartialResult,
   widened,
-} from '../../core/compute/partial.ts';
-import { type ReduceRequest, stepsOf } from '../../core/compute/request.ts';
-import { groupIdentity } from '../../core/compute/series-group.ts';
-import type { Millis } from '../../core/ids.ts';
-import { MINUTE_MS } from '../../core/units.ts';
-import type { Work } from '../../core/work.ts';
-import { type Pace, runPaced } from '../../streams/run-work.ts';
+} from '../../../core/data/compute/partial.ts';
+import { type ReduceRequest, stepsOf } from '../../../core/data/compute/request.ts';
+import { groupIdentity } from '../../../core/data/compute/series-group.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { MINUTE_MS } from '../../../core/base/text/units.ts';
+import type { Work } from '../../../core/base/work.ts';
+import { type Pace, runPaced } from '../../../streams/run-work.ts';
 import { later } from './find-series.ts';
 import { findFirsts, recordsOfFirsts, SOON_MS } from './first-samples.ts';
 import { reduceMemory } from './plan.ts';

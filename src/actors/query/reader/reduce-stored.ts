@@ -1,13 +1,13 @@
 // Reduces the hosts that have selected series in a series store. Worker threads cannot read the store, so this runs on the main thread, with
 // pauses, series by series. It includes the rows of these hosts, because a series may have samples in both places.
-import type { PartialResult } from '../../core/compute/partial.ts';
-import type { ReduceRequest } from '../../core/compute/request.ts';
-import { SeriesCells, SLICE_SAMPLES } from '../../core/compute/series-cells.ts';
-import type { Millis } from '../../core/ids.ts';
-import { labelsOfHost } from '../../core/labels.ts';
-import { matchHostNames } from '../../core/own-hosts.ts';
-import type { TimesAndValues } from '../../core/series/sorted-samples.ts';
-import type { Work } from '../../core/work.ts';
+import type { PartialResult } from '../../../core/data/compute/partial.ts';
+import type { ReduceRequest } from '../../../core/data/compute/request.ts';
+import { SeriesCells, SLICE_SAMPLES } from '../../../core/data/compute/series-cells.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { labelsOfHost } from '../../../core/data/model/labels.ts';
+import { matchHostNames } from '../../../core/data/model/own-hosts.ts';
+import type { TimesAndValues } from '../../../core/data/series/sorted-samples.ts';
+import type { Work } from '../../../core/base/work.ts';
 import { addMetrics, columnsOfMetrics, type FoundHost, foundHost, later, missingAt, partsOf } from './find-series.ts';
 import { measuredOf } from './join-samples.ts';
 import type { ReadableShard } from './reader.ts';

@@ -1,14 +1,14 @@
 // The rate of a step begins at the last sample before the step. A reduction that begins after that sample takes the series for a new one.
 // This looks for such samples in the files, and corrects the rates of the series that were only silent.
-import { cached } from '../../core/cached.ts';
-import { addTo, CELL, momentOf, valueOf } from '../../core/compute/cells.ts';
-import { parseFunction } from '../../core/compute/functions.ts';
-import type { PartialGroup, PartialResult } from '../../core/compute/partial.ts';
-import { type ReduceRequest, stepsOf } from '../../core/compute/request.ts';
-import { encodeSeries, groupIdentity } from '../../core/compute/series-group.ts';
-import type { Millis } from '../../core/ids.ts';
-import { each } from '../../core/work.ts';
-import { type Pace, runPaced } from '../../streams/run-work.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { addTo, CELL, momentOf, valueOf } from '../../../core/data/compute/cells.ts';
+import { parseFunction } from '../../../core/data/compute/functions.ts';
+import type { PartialGroup, PartialResult } from '../../../core/data/compute/partial.ts';
+import { type ReduceRequest, stepsOf } from '../../../core/data/compute/request.ts';
+import { encodeSeries, groupIdentity } from '../../../core/data/compute/series-group.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { each } from '../../../core/base/work.ts';
+import { type Pace, runPaced } from '../../../streams/run-work.ts';
 import type { FirstSamples } from './first-samples.ts';
 
 /** The first step in which a reduction saw a series. */

@@ -1,9 +1,9 @@
 // The labels of a large host do not fit into one response, even with a single row. Its series are then read in groups. A hash of the series
 // decides its group, so all brokers agree on that, and series that come or go move no other one.
-import { limits } from '../../core/limits.ts';
-import { identityHash, isInGroup, type SeriesGroup } from '../../core/series/series-index.ts';
-import { each, type Work } from '../../core/work.ts';
-import type { WindowRead } from '../shard/shard.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { identityHash, isInGroup, type SeriesGroup } from '../../../core/data/series/series-index.ts';
+import { each, type Work } from '../../../core/base/work.ts';
+import type { WindowRead } from '../../cluster/shard/shard.ts';
 import { addMetrics, foundHost } from './find-series.ts';
 import type { ReadableShard, RowQuery } from './reader.ts';
 

@@ -1,15 +1,15 @@
 // The places that the reader reads from, and the border between memory and files.
 //
 //   start ───────── files, and rows that are not stored yet ─────────┤ cut ├───────── memory ───────── end
-import { VedetteError } from '../../core/errors.ts';
-import type { HostId, Millis } from '../../core/ids.ts';
-import { labelsOfHost } from '../../core/labels.ts';
-import { matchHostNames } from '../../core/own-hosts.ts';
-import { MINUTE_MS } from '../../core/units.ts';
-import type { ReducePool } from '../compute/reduce-pool.ts';
-import type { BrokerHistory } from '../history/broker-history.ts';
-import type { StoredHost } from '../history/history-store.ts';
-import type { WindowBudget } from '../shard/window/window-budget.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import type { HostId, Millis } from '../../../core/base/ids.ts';
+import { labelsOfHost } from '../../../core/data/model/labels.ts';
+import { matchHostNames } from '../../../core/data/model/own-hosts.ts';
+import { MINUTE_MS } from '../../../core/base/text/units.ts';
+import type { ReducePool } from '../pool/reduce-pool.ts';
+import type { BrokerHistory } from '../../storage/history/broker-history.ts';
+import type { StoredHost } from '../../storage/history/history-store.ts';
+import type { WindowBudget } from '../../cluster/shard/window/window-budget.ts';
 import type { ReadableShard, ReadFigures, TimeRange } from './reader.ts';
 
 export type Files = Pick<

@@ -1,13 +1,13 @@
 // Rows of a host that is in the series store. A row is the measured samples of one time, so series with times of their own give many rows
 // that are nearly empty.
-import { cached } from '../../core/cached.ts';
-import type { HostId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { matchSeries, seriesKey } from '../../core/names.ts';
-import { isInGroup } from '../../core/series/series-index.ts';
-import { each, type Work } from '../../core/work.ts';
-import type { StoredSeries } from '../shard/series/series-store.ts';
-import type { WindowColumn, WindowRead } from '../shard/shard.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { HostId, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { matchSeries, seriesKey } from '../../../core/data/model/names.ts';
+import { isInGroup } from '../../../core/data/series/series-index.ts';
+import { each, type Work } from '../../../core/base/work.ts';
+import type { StoredSeries } from '../../cluster/shard/series/series-store.ts';
+import type { WindowColumn, WindowRead } from '../../cluster/shard/shard.ts';
 import { addMetrics, type ColumnsOf, columnsOfMetrics, type FoundHost, foundHost } from './find-series.ts';
 import { missingAt, partsOf } from './find-series.ts';
 import { measuredOf } from './join-samples.ts';

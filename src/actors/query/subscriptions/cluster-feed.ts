@@ -1,7 +1,7 @@
 // Events of brokers and alerts for one subscription, from the state of the control group.
-import type { AgreedEvent } from '../../core/control/agreed-events.ts';
-import type { LogIndex, Millis } from '../../core/ids.ts';
-import type { vedette } from '../../core/proto.ts';
+import type { AgreedEvent } from '../../../core/features/control/agreed-events.ts';
+import type { LogIndex, Millis } from '../../../core/base/ids.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
 import type { SubscriptionOptions } from './request.ts';
 
 export interface ClusterFeed {

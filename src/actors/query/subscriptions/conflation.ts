@@ -8,11 +8,11 @@
 //   3. Of the events, the newest one of each kind and subject is kept.
 //   4. Partial rows replace each other series by series (newest-samples.ts), and one counts as skipped when it loses a sample. All that wait
 //      for a host are due together, so invariant 2 holds for each of their series.
-import { cached } from '../../core/cached.ts';
-import { NOT_BEGUN } from '../../core/cursor.ts';
-import type { HostId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
-import type { vedette } from '../../core/proto.ts';
-import { selectRows } from '../../core/series-codec.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { NOT_BEGUN } from '../../../core/data/cluster/cursor.ts';
+import type { HostId, LogIndex, Millis, ShardId } from '../../../core/base/ids.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import { selectRows } from '../../../core/data/model/series-codec.ts';
 import type { Piece } from './feed.ts';
 import { NewestSamples, ROW_BYTES } from './newest-samples.ts';
 

@@ -1,8 +1,8 @@
 // A source of rows for a subscription: the log of a replica on this broker, or a stream from another broker that has one.
-import { NOT_BEGUN } from '../../core/cursor.ts';
-import type { HostRows } from '../../core/frame.ts';
-import type { LogIndex, Millis, ShardId } from '../../core/ids.ts';
-import type { vedette } from '../../core/proto.ts';
+import { NOT_BEGUN } from '../../../core/data/cluster/cursor.ts';
+import type { HostRows } from '../../../core/data/model/frame.ts';
+import type { LogIndex, Millis, ShardId } from '../../../core/base/ids.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
 
 /** Rows of one host. */
 export interface Piece extends HostRows {

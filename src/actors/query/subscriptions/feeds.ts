@@ -1,15 +1,15 @@
 // The feeds of one subscription. Each shard with a replica on this broker has its own feed. The other shards come as streams from other
 // brokers; shards that are opened together at one broker share a stream. If a feed breaks, machines/subscription.ts decides when to open
 // another one, at the next replica.
-import { NOT_BEGUN, encodeCursor } from '../../core/cursor.ts';
-import { unavailable, type VedetteError } from '../../core/errors.ts';
-import type { BrokerId, ClusterId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { vedette } from '../../core/proto.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import type { Directory } from '../shard/directory.ts';
-import type { SchemaCache } from '../shard/schemas.ts';
-import type { ShardReaders } from '../shard/shard-readers.ts';
+import { NOT_BEGUN, encodeCursor } from '../../../core/data/cluster/cursor.ts';
+import { unavailable, type VedetteError } from '../../../core/base/errors.ts';
+import type { BrokerId, ClusterId, LogIndex, Millis, ShardId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
+import type { Directory } from '../../cluster/shard/directory.ts';
+import type { SchemaCache } from '../../cluster/shard/schemas.ts';
+import type { ShardReaders } from '../../cluster/shard/shard-readers.ts';
 import type { Feed, Positions } from './feed.ts';
 import { LocalFeed } from './local-feed.ts';
 import { RemoteFeed } from './remote-feed.ts';

@@ -1,11 +1,11 @@
 // Reads one shard from its replica on this broker, and selects the requested rows of each entry.
-import { NOT_BEGUN } from '../../core/cursor.ts';
-import type { AppliedEntry, HostState } from '../../core/frame.ts';
-import type { HostId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
-import type { vedette } from '../../core/proto.ts';
-import type { Gap, ReadFrom, ShardReader } from '../shard/shard-reader.ts';
-import type { ShardReaders } from '../shard/shard-readers.ts';
-import type { Shard } from '../shard/shard.ts';
+import { NOT_BEGUN } from '../../../core/data/cluster/cursor.ts';
+import type { AppliedEntry, HostState } from '../../../core/data/model/frame.ts';
+import type { HostId, LogIndex, Millis, ShardId } from '../../../core/base/ids.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import type { Gap, ReadFrom, ShardReader } from '../../cluster/shard/shard-reader.ts';
+import type { ShardReaders } from '../../cluster/shard/shard-readers.ts';
+import type { Shard } from '../../cluster/shard/shard.ts';
 import type { Feed, FeedItem, Positions } from './feed.ts';
 import type { Selection } from './selection.ts';
 

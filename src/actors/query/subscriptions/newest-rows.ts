@@ -1,8 +1,8 @@
 // Delivers LATEST subscriptions that are behind, or have a maximum rate. It keeps the newest row of each host, and sends it when it is due and
 // the subscriber can take it.
-import type { HostId, ShardId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
+import type { HostId, ShardId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
 import type { Conflation } from './conflation.ts';
 import type { FeedItem } from './feed.ts';
 import type { Outgoing } from './outgoing.ts';

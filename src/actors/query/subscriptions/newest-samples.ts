@@ -1,9 +1,9 @@
 // The newest sample of each series of one host, for conflation.ts. The host reports in partial rows, so a newer row replaces only the samples
 // of the series that it has.
-import { cached } from '../../core/cached.ts';
-import type { Schema } from '../../core/frame.ts';
-import type { HostId, Millis } from '../../core/ids.ts';
-import { pack, unpack } from '../../core/series-codec.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { Schema } from '../../../core/data/model/frame.ts';
+import type { HostId, Millis } from '../../../core/base/ids.ts';
+import { pack, unpack } from '../../../core/data/model/series-codec.ts';
 import type { Piece } from './feed.ts';
 
 /** The size of a row without its values. */

@@ -1,11 +1,11 @@
 // Sends responses to one subscriber. The cursor of each covers what was delivered so far, but stops before any row that is still waiting
 // (conflation.ts). An idle stream periodically gets a response with only a newer cursor.
-import { encodeCursor, NOT_BEGUN } from '../../core/cursor.ts';
-import type { ClusterId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { vedette } from '../../core/proto.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import type { Sink } from '../../streams/sink.ts';
+import { encodeCursor, NOT_BEGUN } from '../../../core/data/cluster/cursor.ts';
+import type { ClusterId, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
+import type { Sink } from '../../../streams/sink.ts';
 import type { ClusterFeed } from './cluster-feed.ts';
 import type { Conflation } from './conflation.ts';
 import type { Positions } from './feed.ts';

@@ -1,8 +1,8 @@
 // Runs the turns of a subscription until nothing is left to do. A turn takes rows from the feeds and sends them. After a certain amount of
 // data, it yields to the event loop.
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { oncePerTurn } from '../../streams/repeat.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { oncePerTurn } from '../../../streams/time/repeat.ts';
 
 export interface PumpPorts {
   readonly clock: Clock;

@@ -10,12 +10,12 @@
 //   1. Each measured sample of a wanted series is in one piece, and each row has at least one.
 //   2. The pieces have at most `SLICE_SERIES` values for each sample, gaps included.
 //   3. The schemas of the pieces depend only on the schema of the record, not on its samples.
-import { cached } from '../../core/cached.ts';
-import type { SampleRecord, Schema, SeriesDefinition } from '../../core/frame.ts';
-import type { InternSchema } from '../../core/frame-check.ts';
-import type { Millis } from '../../core/ids.ts';
-import { isMeasured, timeAt } from '../../core/series/sample-record.ts';
-import { pack } from '../../core/series-codec.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { SampleRecord, Schema, SeriesDefinition } from '../../../core/data/model/frame.ts';
+import type { InternSchema } from '../../../core/data/model/frame-check.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { isMeasured, timeAt } from '../../../core/data/series/sample-record.ts';
+import { pack } from '../../../core/data/model/series-codec.ts';
 import type { Piece } from './feed.ts';
 
 /** A row of this many values is about as large as the rest of a frame, so narrower slices would save little. */

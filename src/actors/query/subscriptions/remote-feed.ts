@@ -1,17 +1,17 @@
 // Reads shards that have no replica on this broker from the stream of another broker. If the stream breaks, the subscription opens another one
 // at its positions.
 import { Subscription } from 'rxjs';
-import { decodeCursor, NOT_BEGUN } from '../../core/cursor.ts';
-import { describeError, VedetteError } from '../../core/errors.ts';
-import type { BrokerId, ClusterId, HostId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { vedette } from '../../core/proto.ts';
-import { consume } from '../../streams/channel.ts';
-import type { Source } from '../../streams/sink.ts';
-import type { Schema } from '../../core/frame.ts';
-import { seriesFromProto } from '../../core/series-codec.ts';
-import type { SchemaCache } from '../shard/schemas.ts';
-import type { MonitorClient } from '../api/monitor-client.ts';
+import { decodeCursor, NOT_BEGUN } from '../../../core/data/cluster/cursor.ts';
+import { describeError, VedetteError } from '../../../core/base/errors.ts';
+import type { BrokerId, ClusterId, HostId, LogIndex, Millis, ShardId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import { consume } from '../../../streams/channel.ts';
+import type { Source } from '../../../streams/sink.ts';
+import type { Schema } from '../../../core/data/model/frame.ts';
+import { seriesFromProto } from '../../../core/data/model/series-codec.ts';
+import type { SchemaCache } from '../../cluster/shard/schemas.ts';
+import type { MonitorClient } from '../../base/api/monitor-client.ts';
 import type { Feed, FeedItem, Piece, Positions } from './feed.ts';
 import { checkLabelsApplied } from './request.ts';
 import { bytesOf } from './selection.ts';

@@ -1,10 +1,10 @@
 // Checks the request of a subscriber.
-import { type Cursor, decodeCursor, NOT_BEGUN } from '../../core/cursor.ts';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import type { ClusterId, Millis, ShardId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { vedette } from '../../core/proto.ts';
-import type { Directory } from '../shard/directory.ts';
+import { type Cursor, decodeCursor, NOT_BEGUN } from '../../../core/data/cluster/cursor.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import type { ClusterId, Millis, ShardId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import type { Directory } from '../../cluster/shard/directory.ts';
 import { checkPatterns } from '../queries/check-request.ts';
 import { shardsOf } from '../queries/list-hosts.ts';
 

@@ -1,7 +1,7 @@
 // Builds one response of a subscription.
-import { limits } from '../../core/limits.ts';
-import type { vedette } from '../../core/proto.ts';
-import { seriesBytes } from '../../core/series-codec.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import { seriesBytes } from '../../../core/data/model/series-codec.ts';
 import type { FeedItem, Piece } from './feed.ts';
 import type { RowEncoder } from './row-encoder.ts';
 

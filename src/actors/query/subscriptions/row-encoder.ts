@@ -1,9 +1,9 @@
 // Encodes the rows of one subscription. Each schema (the list of series in a row) gets a short id, which is announced before its first use.
 // Ids that are no longer used are retired, so that neither end keeps the series of all pods that ever ran.
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { vedette } from '../../core/proto.ts';
-import { seriesToProto } from '../../core/series-codec.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import { seriesToProto } from '../../../core/data/model/series-codec.ts';
 import type { Piece } from './feed.ts';
 
 export interface RowEncoder {

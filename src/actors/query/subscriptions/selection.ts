@@ -1,13 +1,13 @@
 // Selects the hosts and series that a subscriber wants. Those who want the same ones share one selection, so that the rows of an entry are
 // filtered only once for all of them.
-import { cached } from '../../core/cached.ts';
-import type { AppliedEntry, HostRecord, HostRows, Schema, SeriesDefinition } from '../../core/frame.ts';
-import type { HostId } from '../../core/ids.ts';
-import { findLabel, type Labels, labelsOfHost, matchValues } from '../../core/labels.ts';
-import { sortedLabels } from '../../core/names.ts';
-import { matchEitherSpelling } from '../../core/other-spelling.ts';
-import { matchHosts } from '../../core/own-hosts.ts';
-import { createSeriesFilter } from '../../core/series-filter.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { AppliedEntry, HostRecord, HostRows, Schema, SeriesDefinition } from '../../../core/data/model/frame.ts';
+import type { HostId } from '../../../core/base/ids.ts';
+import { findLabel, type Labels, labelsOfHost, matchValues } from '../../../core/data/model/labels.ts';
+import { sortedLabels } from '../../../core/data/model/names.ts';
+import { matchEitherSpelling } from '../../../core/data/model/other-spelling.ts';
+import { matchHosts } from '../../../core/data/model/own-hosts.ts';
+import { createSeriesFilter } from '../../../core/data/model/series-filter.ts';
 import type { Piece } from './feed.ts';
 import { createRecordRows } from './record-rows.ts';
 

@@ -1,9 +1,9 @@
 // Checks the names of a subscription as those of a query. A subscriber must ask for that, because it costs several queries.
-import type { vedette } from '../../core/proto.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { consume } from '../../streams/channel.ts';
-import { mapSink, type Sink } from '../../streams/sink.ts';
-import type { QueryPool } from '../api/query-client.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { consume } from '../../../streams/channel.ts';
+import { mapSink, type Sink } from '../../../streams/sink.ts';
+import type { QueryPool } from '../../base/api/query-client.ts';
 import { warningsJson } from '../queries/aggregate-routes.ts';
 import { respelled } from '../queries/name-warnings.ts';
 

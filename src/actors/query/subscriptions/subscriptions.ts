@@ -1,15 +1,15 @@
 // All subscriptions of a broker.
-import { unavailable, VedetteError } from '../../core/errors.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import type { Random } from '../../streams/random.ts';
-import type { ClusterConfig } from '../control/cluster-config.ts';
-import type { ClusterEvents } from '../control/cluster-events.ts';
-import type { Directory } from '../shard/directory.ts';
-import type { MonitorService } from '../api/monitor-service.ts';
-import type { QueryPool } from '../api/query-client.ts';
-import type { SchemaCache } from '../shard/schemas.ts';
-import type { ShardReaders } from '../shard/shard-readers.ts';
+import { unavailable, VedetteError } from '../../../core/base/errors.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { Inspector } from '../../../streams/charts/inspector.ts';
+import type { Random } from '../../../streams/random.ts';
+import type { ClusterConfig } from '../../cluster/control/cluster-config.ts';
+import type { ClusterEvents } from '../../cluster/control/cluster-events.ts';
+import type { Directory } from '../../cluster/shard/directory.ts';
+import type { MonitorService } from '../../base/api/monitor-service.ts';
+import type { QueryPool } from '../../base/api/query-client.ts';
+import type { SchemaCache } from '../../cluster/shard/schemas.ts';
+import type { ShardReaders } from '../../cluster/shard/shard-readers.ts';
 import { createSelections } from './selection.ts';
 import { withWarnings } from './stream-warnings.ts';
 import { openSubscription } from './subscription.ts';

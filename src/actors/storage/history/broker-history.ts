@@ -1,22 +1,22 @@
 // The history of a broker: one writer for each shard that it serves, and queries over memory and disk.
-import { describeError } from '../../core/errors.ts';
-import { type HistoryGaps, NO_GAPS, timesOfFiles } from '../../core/history/gaps.ts';
-import { HORIZON_MS } from '../../core/history/growth.ts';
-import type { BrokerId, HostId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { DAY_MS } from '../../core/units.ts';
-import { consume } from '../../streams/channel.ts';
-import { backoffDelay } from '../../streams/backoff.ts';
-import { type Clock, type Timer, timeRange } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import { unlessBusy } from '../../streams/poll.ts';
-import type { Random } from '../../streams/random.ts';
-import { repeat } from '../../streams/repeat.ts';
-import type { Directory } from '../shard/directory.ts';
-import type { ShardReaders } from '../shard/shard-readers.ts';
-import type { Shard } from '../shard/shard.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import { type HistoryGaps, NO_GAPS, timesOfFiles } from '../../../core/data/history/gaps.ts';
+import { HORIZON_MS } from '../../../core/data/history/growth.ts';
+import type { BrokerId, HostId, LogIndex, Millis, ShardId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { DAY_MS } from '../../../core/base/text/units.ts';
+import { consume } from '../../../streams/channel.ts';
+import { backoffDelay } from '../../../streams/time/backoff.ts';
+import { type Clock, type Timer, timeRange } from '../../../streams/time/clock.ts';
+import type { Inspector } from '../../../streams/charts/inspector.ts';
+import { unlessBusy } from '../../../streams/time/poll.ts';
+import type { Random } from '../../../streams/random.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
+import type { Directory } from '../../cluster/shard/directory.ts';
+import type { ShardReaders } from '../../cluster/shard/shard-readers.ts';
+import type { Shard } from '../../cluster/shard/shard.ts';
 import { createCatchingUp } from './catching-up.ts';
-import { createFileExchange, type FileExchange } from './file-exchange.ts';
+import { createFileExchange, type FileExchange } from './files/file-exchange.ts';
 import { createHistoryQueries, type HistoryQueries } from './history-queries.ts';
 import { createHistoryRoom, type HistoryRoom } from './history-room.ts';
 import { HISTORY_LEVELS, type HistoryStore } from './history-store.ts';
@@ -27,13 +27,13 @@ import { createShardHistory, type ShardHistory } from './shard-history.ts';
 export interface HistoryFigures {
   /** True if the last attempt to write, merge or remove a file has failed. */
   readonly isFailing: boolean;
-  /** The number of parts (see core/history/part-cutter.ts) that have ended, and are not in files yet. */
+  /** The number of parts (see core/data/history/part-cutter.ts) that have ended, and are not in files yet. */
   readonly waitingParts: number;
   /** The number of files whose rows are missing until another broker has sent a copy. Accepted losses do not count. */
   readonly damagedFiles: number;
   readonly acceptedFiles: number;
   readonly copyingShards: number;
-  /** The time until the files will have filled their disk, as of the last tidying (core/history/growth.ts). */
+  /** The time until the files will have filled their disk, as of the last tidying (core/data/history/growth.ts). */
   readonly daysUntilFull: number;
   /** True if the size limit has removed files before their time within the last day. */
   readonly isRemovingEarly: boolean;

@@ -1,6 +1,6 @@
 // Lets the store convert Parquet files and write its copy, a file at a time, between the writes of parts.
-import { describeError } from '../../core/errors.ts';
-import { unlessBusy } from '../../streams/poll.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import { unlessBusy } from '../../../streams/time/poll.ts';
 import type { HistoryStore } from './history-store.ts';
 
 export interface CatchingUp {

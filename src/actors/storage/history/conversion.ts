@@ -6,18 +6,18 @@
 //   1. A block gets its name only after it was synced, read again, and compared with its Parquet file. So a kill loses nothing.
 //   2. The work in the background leaves the log its reserve on the disk.
 //   3. Toward the size limit, a block counts for no more than its Parquet file did. So retention removes nothing for the conversion.
-import { VedetteError } from '../../core/errors.ts';
-import { mayHave } from '../../core/history/files.ts';
-import { sizedFile } from '../../core/history/merge-plan.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { createQueryQueue } from '../../streams/concurrency.ts';
-import type { AllFiles } from './all-files.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import { mayHave } from '../../../core/data/history/files.ts';
+import { sizedFile } from '../../../core/data/history/merge-plan.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { createQueryQueue } from '../../../streams/concurrency.ts';
+import type { AllFiles } from './files/all-files.ts';
 import type { HistoryStorePorts } from './create-history-store.ts';
-import type { HistoryFolder, StoredFile } from './history-folder.ts';
+import type { HistoryFolder, StoredFile } from './files/history-folder.ts';
 import { HISTORY_LEVELS as LEVELS } from './history-store.ts';
 import type { ParquetCopy } from './parquet-copy.ts';
-import type { ShardFiles } from './shard-files.ts';
+import type { ShardFiles } from './files/shard-files.ts';
 
 /** Both inclusive. */
 export interface Range {

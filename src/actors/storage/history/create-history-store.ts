@@ -5,35 +5,35 @@
 //
 //   a part's rows ─▶ engine ─▶ two drafts, synced ─▶ raw file gets its name ─▶ minute file gets its name: the part is stored
 //
-// A part is a range of log entries, here 1 to 8123. core/history/files.ts explains the names of the files.
+// A part is a range of log entries, here 1 to 8123. core/data/history/files.ts explains the names of the files.
 //
 // Invariants
 //   1. A part is stored when its minute file has its final name. Until then its raw file is not used, and a restart removes that file.
 //   2. Each file begins at the entry after the previous one, and retention removes them in this order. So a gap means that a file was lost.
 //   3. New files are blocks. Parquet files of earlier releases, also those from other brokers, are converted before a query reads them.
-import type { BlockTools } from '../../core/blocks/format.ts';
-import { VedetteError } from '../../core/errors.ts';
-import { type FileTimes, mayHave } from '../../core/history/files.ts';
-import { timeUntilFull } from '../../core/history/growth.ts';
-import { sizedFile } from '../../core/history/merge-plan.ts';
-import type { Retention } from '../../core/history/retention.ts';
-import type { Millis, ShardId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { during } from '../../streams/activity.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { Disk } from '../stores/disk.ts';
-import { adopt } from './adoption.ts';
-import { AllFiles } from './all-files.ts';
+import type { BlockTools } from '../../../core/data/blocks/format.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import { type FileTimes, mayHave } from '../../../core/data/history/files.ts';
+import { timeUntilFull } from '../../../core/data/history/growth.ts';
+import { sizedFile } from '../../../core/data/history/merge-plan.ts';
+import type { Retention } from '../../../core/data/history/retention.ts';
+import type { Millis, ShardId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { during } from '../../../streams/activity.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { Disk } from '../../base/stores/disk/disk.ts';
+import { adopt } from './files/adoption.ts';
+import { AllFiles } from './files/all-files.ts';
 import { Conversion } from './conversion.ts';
-import { EarlyRemovals } from './early-removals.ts';
-import { expire } from './expiry.ts';
-import type { HistoryEngine } from './history-engine.ts';
+import { EarlyRemovals } from './files/early-removals.ts';
+import { expire } from './files/expiry.ts';
+import type { HistoryEngine } from './engine/history-engine.ts';
 import { HISTORY_LEVELS as LEVELS, type HistoryLevel, type HistoryStore } from './history-store.ts';
-import { mergeSmallFiles } from './merging.ts';
-import { OwnRepair } from './own-repair.ts';
+import { mergeSmallFiles } from './files/merging.ts';
+import { OwnRepair } from './files/own-repair.ts';
 import { ParquetCopy } from './parquet-copy.ts';
 import { chunksOf } from './part-chunks.ts';
-import { createScrubber } from './scrubber.ts';
+import { createScrubber } from './files/scrubber.ts';
 import { createStoreQueries, blocksFor } from './store-queries.ts';
 
 export interface HistoryStorePorts {

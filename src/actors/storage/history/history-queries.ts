@@ -1,17 +1,17 @@
 // Queries of a broker's history. They read the files, and the rows that are not in files yet. Reading the log is slow, so it gives only
 // those rows that have left memory.
-import type { PartialResult } from '../../core/compute/partial.ts';
-import { unavailable, VedetteError } from '../../core/errors.ts';
-import type { HostEntry } from '../../core/history/host-entries.ts';
-import type { FoundSamples, FoundSeries, Selection, TooMany } from '../../core/history/found-series.ts';
-import type { ShardId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { matchSeries } from '../../core/names.ts';
-import { labelsOf } from '../../core/prometheus/selector.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { createQueryQueue } from '../../streams/concurrency.ts';
-import { createPace, type Pace, runPaced } from '../../streams/run-work.ts';
-import type { Shard, WindowRead } from '../shard/shard.ts';
+import type { PartialResult } from '../../../core/data/compute/partial.ts';
+import { unavailable, VedetteError } from '../../../core/base/errors.ts';
+import type { HostEntry } from '../../../core/data/history/host-entries.ts';
+import type { FoundSamples, FoundSeries, Selection, TooMany } from '../../../core/data/history/found-series.ts';
+import type { ShardId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { matchSeries } from '../../../core/data/model/names.ts';
+import { labelsOf } from '../../../core/data/prometheus/selector.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { createQueryQueue } from '../../../streams/concurrency.ts';
+import { createPace, type Pace, runPaced } from '../../../streams/run-work.ts';
+import type { Shard, WindowRead } from '../../cluster/shard/shard.ts';
 import type { HistoryRead, HistoryReduce, HistorySamples, HistorySeries, HistoryStore } from './history-store.ts';
 import { floorOfHosts, rowsSinceStored, type Unstored } from './rows-in-memory.ts';
 import type { ShardHistory } from './shard-history.ts';

@@ -1,4 +1,4 @@
-// Admits old samples (core/history/old-samples.ts) only while the size limit of no broker would remove files to make room for them.
+// Admits old samples (core/data/history/old-samples.ts) only while the size limit of no broker would remove files to make room for them.
 //
 //   the size of a broker's files  +  its old samples that wait in the log  +  those admitted here since it has answered   ≤  its limit
 //
@@ -8,13 +8,13 @@
 //   1. A broker that stops answering keeps its last answer, and all that is admitted after it counts against it.
 //   2. Nothing is admitted until each broker with replicas has answered once.
 //   3. A broker with a limit answers only while it has caught up with its logs. Otherwise it would grant the same room twice.
-import { unavailable, VedetteError } from '../../core/errors.ts';
-import type { BrokerId, Millis, ShardId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { vedette } from '../../core/proto.ts';
-import { sizeText } from '../../core/units.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { Directory } from '../shard/directory.ts';
+import { unavailable, VedetteError } from '../../../core/base/errors.ts';
+import type { BrokerId, Millis, ShardId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import { sizeText } from '../../../core/base/text/units.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { Directory } from '../../cluster/shard/directory.ts';
 import type { HistoryStore } from './history-store.ts';
 import type { ShardHistory } from './shard-history.ts';
 

@@ -1,27 +1,27 @@
 // The store that keeps rows after they have left a broker's memory. create-history-store.ts implements it.
-// A part is a range of a shard's log entries whose rows are stored together (core/history/part-cutter.ts).
+// A part is a range of a shard's log entries whose rows are stored together (core/data/history/part-cutter.ts).
 //
 // Invariants
 //   1. A part is stored as a whole or not at all. Storing it again changes nothing.
 //   2. A sample that was sent twice is stored once.
 //   3. Only `samples` and `series` see NaN and `STALE`.
 //   4. Of two values for one series and time, `samples` gives the later one. The other queries may keep the one that reached a file first.
-import type { PartialResult } from '../../core/compute/partial.ts';
-import type { ReduceRequest } from '../../core/compute/request.ts';
-import type { HostEntry } from '../../core/history/host-entries.ts';
-import type { FileTimes, HistoryFile, Part } from '../../core/history/files.ts';
+import type { PartialResult } from '../../../core/data/compute/partial.ts';
+import type { ReduceRequest } from '../../../core/data/compute/request.ts';
+import type { HostEntry } from '../../../core/data/history/host-entries.ts';
+import type { FileTimes, HistoryFile, Part } from '../../../core/data/history/files.ts';
 import type {
   FoundSamples,
   FoundSeries,
   SampleSelection,
   SeriesSelection,
   TooMany,
-} from '../../core/history/found-series.ts';
-import type { Retention, Usage } from '../../core/history/retention.ts';
-import type { HostId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
-import type { SeriesGroup } from '../../core/series/series-index.ts';
-import type { Pace } from '../../streams/run-work.ts';
-import type { WindowRead } from '../shard/shard.ts';
+} from '../../../core/data/history/found-series.ts';
+import type { Retention, Usage } from '../../../core/data/history/retention.ts';
+import type { HostId, LogIndex, Millis, ShardId } from '../../../core/base/ids.ts';
+import type { SeriesGroup } from '../../../core/data/series/series-index.ts';
+import type { Pace } from '../../../streams/run-work.ts';
+import type { WindowRead } from '../../cluster/shard/shard.ts';
 
 /** Returns the next host entries of a part, in the order of the log; null at its end. */
 export type RowSource = () => Promise<readonly HostEntry[] | null>;
@@ -164,7 +164,7 @@ export interface HistoryStore {
   markMissing(shard: ShardId, level: HistoryLevel, file: HistoryFile, reason: keyof MissingFiles): void;
   /** Looks for damage, and accepts the loss of all damaged files of these shards. Returns the number of those that were not accepted before. */
   acceptLoss(shards: readonly ShardId[]): Promise<number>;
-  /** The time until the files will have filled their disk (core/history/growth.ts). */
+  /** The time until the files will have filled their disk (core/data/history/growth.ts). */
   timeUntilFull(now: Millis): Millis;
   /** True if another broker's file has entries that are missing here, and have not expired. */
   lacks(shard: ShardId, level: HistoryLevel, file: HistoryFile): boolean;
@@ -174,7 +174,7 @@ export interface HistoryStore {
   adopt(shard: ShardId, level: HistoryLevel, file: HistoryFile, offered: OfferedFiles): Promise<void>;
   /**
    * Merges small files, removes old ones, and looks for damage in some of the others.
-   * @param now the earliest time that it can be, and `latestMs` the latest (core/trusted-time.ts).
+   * @param now the earliest time that it can be, and `latestMs` the latest (core/base/trusted-time.ts).
    * @param stays false for a shard that moves away. Such shards have a size limit of their own, because they need their room only briefly.
    */
   tidy(now: Millis, latestMs?: Millis, stays?: (shard: ShardId) => boolean): Promise<void>;

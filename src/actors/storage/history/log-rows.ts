@@ -1,7 +1,7 @@
 // Reads rows and records of samples from a shard's log.
-import type { Part } from '../../core/history/files.ts';
-import { limits } from '../../core/limits.ts';
-import type { Shard } from '../shard/shard.ts';
+import type { Part } from '../../../core/data/history/files.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Shard } from '../../cluster/shard/shard.ts';
 import type { RowSource } from './history-store.ts';
 
 type Log = Pick<Shard, 'readEntries' | 'firstReadable' | 'appliedIndex' | 'hideDeleted'>;

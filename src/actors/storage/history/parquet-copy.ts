@@ -3,14 +3,14 @@
 // Invariants
 //   1. The copy gives way: it has only the room that the blocks leave, within `--retention-bytes` and on the disk. Its oldest files go first.
 //   2. Only repairs read it (own-repair.ts), so a lost or removed file is simply written again.
-import { type PlannedCopy, planCopies } from '../../core/history/copy-plan.ts';
-import { overlaps, type Part } from '../../core/history/files.ts';
-import { sizedFile } from '../../core/history/merge-plan.ts';
-import type { Millis } from '../../core/ids.ts';
-import { DAY_MS } from '../../core/units.ts';
-import type { AllFiles } from './all-files.ts';
+import { type PlannedCopy, planCopies } from '../../../core/data/history/copy-plan.ts';
+import { overlaps, type Part } from '../../../core/data/history/files.ts';
+import { sizedFile } from '../../../core/data/history/merge-plan.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { DAY_MS } from '../../../core/base/text/units.ts';
+import type { AllFiles } from './files/all-files.ts';
 import type { HistoryStorePorts } from './create-history-store.ts';
-import type { HistoryFolder, StoredFile } from './history-folder.ts';
+import type { HistoryFolder, StoredFile } from './files/history-folder.ts';
 import { HISTORY_LEVELS as LEVELS } from './history-store.ts';
 
 /** The copy leaves this share of the blocks' size free on the disk, for merges and for the next files. */

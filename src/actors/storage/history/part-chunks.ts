@@ -1,14 +1,14 @@
 // The host entries of a part on their way to the child process. A read of the log often gives one small entry, and a schema can be much larger than
 // its samples. So host entries travel in large chunks, and each schema only in the first chunk that needs it.
-import { assert } from '../../core/assert.ts';
-import { cached } from '../../core/cached.ts';
-import type { Schema, SeriesKind } from '../../core/frame.ts';
-import { type HostEntry, isRecord, timesOf, valueCountOf } from '../../core/history/host-entries.ts';
-import { labelsText, TextDefinition } from '../../core/history/definitions.ts';
-import type { HostId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { pack } from '../../core/series-codec.ts';
-import { doing } from '../../streams/activity.ts';
+import { assert } from '../../../core/base/assert.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { Schema, SeriesKind } from '../../../core/data/model/frame.ts';
+import { type HostEntry, isRecord, timesOf, valueCountOf } from '../../../core/data/history/host-entries.ts';
+import { labelsText, TextDefinition } from '../../../core/data/history/definitions.ts';
+import type { HostId, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { pack } from '../../../core/data/model/series-codec.ts';
+import { doing } from '../../../streams/activity.ts';
 import type { RowSource } from './history-store.ts';
 
 /** A schema as two texts. They take a fraction of the time and memory that its objects do. */

@@ -5,14 +5,14 @@
 //                          └─────┘ it is at this part, for at most `leaderWaitMs`
 //
 // Invariant: nothing depends on the leader. The log keeps the entries until the files are stored here, in either way.
-import { type HistoryFile, type Part, parseHistoryFile } from '../../core/history/files.ts';
-import type { BrokerId, Millis, ShardId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { finish, joinBytes } from '../../core/work.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { sleep } from '../../streams/sleep.ts';
-import type { Shard } from '../shard/shard.ts';
-import type { FileExchange } from './file-exchange.ts';
+import { type HistoryFile, type Part, parseHistoryFile } from '../../../core/data/history/files.ts';
+import type { BrokerId, Millis, ShardId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { finish, joinBytes } from '../../../core/base/work.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { sleep } from '../../../streams/time/sleep.ts';
+import type { Shard } from '../../cluster/shard/shard.ts';
+import type { FileExchange } from './files/file-exchange.ts';
 import type { CopiedFile, HistoryLevel, HistoryStore, PartCopy } from './history-store.ts';
 
 export interface PartCopyPorts {

@@ -1,9 +1,9 @@
 // Tells the leader of a shard which replicas have the shard's history, so that it removes an old replica only when the new one has copied
 // everything. The leader cannot wait, so it gets the replica's most recent answer, and the replica is asked again in the background.
 // A positive answer counts for `readyValidMs`.
-import type { BrokerId, Millis, ShardId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
+import type { BrokerId, Millis, ShardId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
 
 const { readyAskMs, readyValidMs } = limits.history;
 

@@ -1,14 +1,14 @@
 // Reads rows and samples from memory, and returns them in a form that they may have in the log.
-import { cached } from '../../core/cached.ts';
-import type { Schema, SeriesDefinition } from '../../core/frame.ts';
-import { type HostEntry, type SeriesTest, temporarySchema } from '../../core/history/host-entries.ts';
-import type { HostId, Millis } from '../../core/ids.ts';
-import { identityOf } from '../../core/prometheus/selector.ts';
-import { resolved } from '../../core/promql/matchers.ts';
-import type { Matcher } from '../../core/promql/syntax.ts';
-import type { Work } from '../../core/work.ts';
-import type { TimesAndValues } from '../shard/series/series-memory.ts';
-import type { Shard } from '../shard/shard.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { Schema, SeriesDefinition } from '../../../core/data/model/frame.ts';
+import { type HostEntry, type SeriesTest, temporarySchema } from '../../../core/data/history/host-entries.ts';
+import type { HostId, Millis } from '../../../core/base/ids.ts';
+import { identityOf } from '../../../core/data/prometheus/selector.ts';
+import { resolved } from '../../../core/data/promql/matchers.ts';
+import type { Matcher } from '../../../core/data/promql/syntax.ts';
+import type { Work } from '../../../core/base/work.ts';
+import type { TimesAndValues } from '../../cluster/shard/series/series-memory.ts';
+import type { Shard } from '../../cluster/shard/shard.ts';
 
 /** Selects among the samples that are not stored yet. The result may have others of the same series, too. */
 export interface Unstored {

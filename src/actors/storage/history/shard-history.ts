@@ -2,26 +2,26 @@
 //
 //   log ──ShardReader──▶ where do parts end? ──▶ parts ──▶ store ──▶ their entries may leave the log
 //
-// A part is a range of entries that becomes one file (core/history/part-cutter.ts).
+// A part is a range of entries that becomes one file (core/data/history/part-cutter.ts).
 // All replicas cut the log at the same entries, so they store the same parts. A follower copies the leader's files if it can (part-copy.ts).
-import { describeError, unavailable } from '../../core/errors.ts';
-import type { AppliedEntry } from '../../core/frame.ts';
-import { type HostEntry, createEntryFilter, timesOf } from '../../core/history/host-entries.ts';
-import type { Part } from '../../core/history/files.ts';
-import { LogSections } from '../../core/history/log-sections.ts';
-import { type CutEntry, PartCutter } from '../../core/history/part-cutter.ts';
-import { joinTimes, NO_TIMES, type PartTimes, timesOfEntry } from '../../core/history/part-times.ts';
-import type { LogIndex, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { type PartWriterEffect, partWriterMachine } from '../../machines/part-writer.ts';
-import { backoffDelay } from '../../streams/backoff.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import type { Random } from '../../streams/random.ts';
-import { runMachine } from '../../streams/run-machine.ts';
-import { type Pace, runPaced } from '../../streams/run-work.ts';
-import type { ShardReaders } from '../shard/shard-readers.ts';
-import type { Shard } from '../shard/shard.ts';
+import { describeError, unavailable } from '../../../core/base/errors.ts';
+import type { AppliedEntry } from '../../../core/data/model/frame.ts';
+import { type HostEntry, createEntryFilter, timesOf } from '../../../core/data/history/host-entries.ts';
+import type { Part } from '../../../core/data/history/files.ts';
+import { LogSections } from '../../../core/data/history/log-sections.ts';
+import { type CutEntry, PartCutter } from '../../../core/data/history/part-cutter.ts';
+import { joinTimes, NO_TIMES, type PartTimes, timesOfEntry } from '../../../core/data/history/part-times.ts';
+import type { LogIndex, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { type PartWriterEffect, partWriterMachine } from '../../../machines/part-writer.ts';
+import { backoffDelay } from '../../../streams/time/backoff.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
+import type { Inspector } from '../../../streams/charts/inspector.ts';
+import type { Random } from '../../../streams/random.ts';
+import { runMachine } from '../../../streams/charts/run-machine.ts';
+import { type Pace, runPaced } from '../../../streams/run-work.ts';
+import type { ShardReaders } from '../../cluster/shard/shard-readers.ts';
+import type { Shard } from '../../cluster/shard/shard.ts';
 import type { HistoryStore, PartCopy } from './history-store.ts';
 import { rowsOfPart } from './log-rows.ts';
 import type { WantedPart } from './part-copy.ts';
@@ -50,7 +50,7 @@ export interface ShardHistory {
   readonly problem: string;
   /** The number of parts that have ended, and are not stored yet. */
   readonly waitingParts: number;
-  /** The most that the old samples in the log will add to the files (core/history/old-samples.ts). */
+  /** The most that the old samples in the log will add to the files (core/data/history/old-samples.ts). */
   waitingBytes(): number;
   /** The first entry with rows that are not stored yet; if there is none, the next entry to read. */
   readonly next: LogIndex;

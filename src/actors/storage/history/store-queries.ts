@@ -1,10 +1,10 @@
 // The queries of the history's store: chooses the blocks for a range, and says what is missing in it. blocks/ reads them.
-import { mayHave } from '../../core/history/files.ts';
-import { minuteOf } from '../../core/history/detail.ts';
-import type { HostId, Millis, ShardId } from '../../core/ids.ts';
-import { MINUTE_MS } from '../../core/units.ts';
-import { createPace, type Pace } from '../../streams/run-work.ts';
-import type { AllFiles } from './all-files.ts';
+import { mayHave } from '../../../core/data/history/files.ts';
+import { minuteOf } from '../../../core/data/history/detail.ts';
+import type { HostId, Millis, ShardId } from '../../../core/base/ids.ts';
+import { MINUTE_MS } from '../../../core/base/text/units.ts';
+import { createPace, type Pace } from '../../../streams/run-work.ts';
+import type { AllFiles } from './files/all-files.ts';
 import { BlockCache } from './blocks/block-cache.ts';
 import { BlockRead } from './blocks/block-read.ts';
 import { listSeries } from './blocks/list-series.ts';
@@ -14,9 +14,9 @@ import { selectSamples } from './blocks/select-samples.ts';
 import { latest, type ShardBlocks } from './blocks/shard-blocks.ts';
 import { type Conversion, isUnconverted, neededFor, type Range } from './conversion.ts';
 import type { HistoryStorePorts } from './create-history-store.ts';
-import type { StoredFile } from './history-folder.ts';
+import type { StoredFile } from './files/history-folder.ts';
 import { HISTORY_LEVELS as LEVELS, type HistoryStore } from './history-store.ts';
-import type { ShardFiles } from './shard-files.ts';
+import type { ShardFiles } from './files/shard-files.ts';
 
 type StoreQueries = Pick<HistoryStore, 'hasAll' | 'hosts' | 'read' | 'reduce' | 'samples' | 'series'>;
 

@@ -1,15 +1,15 @@
 // Asks an agent over its session: for its statecharts, for lines of its logs, and to forget a service.
-import { invalidArgument, unavailable, VedetteError } from '../../core/errors.ts';
-import { checkJsonSize } from '../../core/json-size.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { isOwnHost } from '../../core/own-hosts.ts';
-import type { vedette } from '../../core/proto.ts';
-import { durationText } from '../../core/units.ts';
-import { agentMachine } from '../../machines/agent.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { askOverChannel } from '../inspector/machine-channel.ts';
-import type { AskMachines, MachineQuestion } from '../inspector/machine-questions.ts';
+import { invalidArgument, unavailable, VedetteError } from '../../../core/base/errors.ts';
+import { checkJsonSize } from '../../../core/base/text/json-size.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { isOwnHost } from '../../../core/data/model/own-hosts.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import { durationText } from '../../../core/base/text/units.ts';
+import { agentMachine } from '../../../machines/agent.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { askOverChannel } from '../../base/inspector/machine-channel.ts';
+import type { AskMachines, MachineQuestion } from '../../base/inspector/machine-questions.ts';
 
 /**
  * After this many timeouts in a row, the agent is not asked again, unless a late answer arrives. Old versions of the agent ignore these

@@ -1,8 +1,8 @@
 // Brings the requests of one session into the row queue. A Hello and heartbeats go before the rows of all sessions: if they waited, agents
 // would leave, and hosts would become suspect.
-import { VedetteError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import type { vedette } from '../../core/proto.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
 import type { RowQueue } from './row-queue.ts';
 
 type Request = vedette.v1.ReportRequest;

@@ -1,20 +1,20 @@
 // Checks the batches of one session, and splits their rows by shard. An agent sends each schema (list of series) only once, and may send
 // a row as the change from the one before, so both are kept here.
-import { invalidArgument } from '../../core/errors.ts';
-import { type AcceptedTimes, checkFrame, checkHostLabels, type RejectedFrame } from '../../core/frame-check.ts';
-import type { Schema } from '../../core/frame.ts';
-import { type HostId, parseReportedHostId, type ShardId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { vedette } from '../../core/proto.ts';
-import { DeltaReader } from '../../core/row-deltas.ts';
-import { labelBytes, pack } from '../../core/series-codec.ts';
-import { sizeText } from '../../core/units.ts';
-import { isAheadOf } from '../../core/trusted-time.ts';
-import { type Clock, timeRange } from '../../streams/clock.ts';
-import type { ClusterConfig } from '../control/cluster-config.ts';
-import type { HostHint } from '../shard/row-proposal.ts';
-import { recordBytes } from '../shard/rows-codec.ts';
-import type { SchemaCache } from '../shard/schemas.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { type AcceptedTimes, checkFrame, checkHostLabels, type RejectedFrame } from '../../../core/data/model/frame-check.ts';
+import type { Schema } from '../../../core/data/model/frame.ts';
+import { type HostId, parseReportedHostId, type ShardId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import { DeltaReader } from '../../../core/data/model/row-deltas.ts';
+import { labelBytes, pack } from '../../../core/data/model/series-codec.ts';
+import { sizeText } from '../../../core/base/text/units.ts';
+import { isAheadOf } from '../../../core/base/trusted-time.ts';
+import { type Clock, timeRange } from '../../../streams/time/clock.ts';
+import type { ClusterConfig } from '../../cluster/control/cluster-config.ts';
+import type { HostHint } from '../../cluster/shard/row-proposal.ts';
+import { recordBytes } from '../../cluster/shard/rows-codec.ts';
+import type { SchemaCache } from '../../cluster/shard/schemas.ts';
 import { type BatchSplit, createBatchSplit } from './batch-split.ts';
 import { createSessionSchemas } from './session-schemas.ts';
 

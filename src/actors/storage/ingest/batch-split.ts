@@ -1,16 +1,16 @@
 // Splits a batch into proposals for the leaders of the shards: one or more for each shard, within the size limit of a proposal. A frame (rows
 // of one host) that is too large is split between rows. Its pieces may be applied separately, because a batch is acknowledged only when all
 // of it was applied.
-import { cached } from '../../core/cached.ts';
-import type { HostRows, SampleRecord, Schema } from '../../core/frame.ts';
-import type { HostId, ShardId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { definitionBytes, labelBytes, selectRows, seriesBytes } from '../../core/series-codec.ts';
-import { selectSamples } from '../../core/series/sample-record.ts';
-import type { HostHint, RowProposal } from '../shard/row-proposal.ts';
-import { recordBytes, sampleRecordBytes } from '../shard/rows-codec.ts';
-import { schemaOf } from '../shard/schemas.ts';
-import { SchemaPart } from '../shard/series/schema-part.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { HostRows, SampleRecord, Schema } from '../../../core/data/model/frame.ts';
+import type { HostId, ShardId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { definitionBytes, labelBytes, selectRows, seriesBytes } from '../../../core/data/model/series-codec.ts';
+import { selectSamples } from '../../../core/data/series/sample-record.ts';
+import type { HostHint, RowProposal } from '../../cluster/shard/row-proposal.ts';
+import { recordBytes, sampleRecordBytes } from '../../cluster/shard/rows-codec.ts';
+import { schemaOf } from '../../cluster/shard/schemas.ts';
+import { SchemaPart } from '../../cluster/shard/series/schema-part.ts';
 
 export interface BatchSplit {
   add(rows: HostRows): void;

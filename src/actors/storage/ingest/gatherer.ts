@@ -4,12 +4,12 @@
 //   1. A proposal waits only if its sender is known to be slow, and there are many of those. So the tick limits nobody's throughput.
 //   2. The proposals for a shard leave in the order in which they came. One that must not wait takes the earlier ones along.
 //   3. Proposals with samples of other programs are not joined, because each sender must learn which of its own were refused.
-import { cached } from '../../core/cached.ts';
-import type { Millis, ShardId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { RowProposal } from '../shard/row-proposal.ts';
-import { Tick } from '../shard/tick.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { Millis, ShardId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { RowProposal } from '../../cluster/shard/row-proposal.ts';
+import { Tick } from '../../cluster/shard/tick.ts';
 import { proposalBytesOf } from './batch-split.ts';
 import type { Router } from './router.ts';
 

@@ -1,18 +1,18 @@
 // Forwards the heartbeats of hosts from the broker that received them to the leaders of their shards: one message per leader and second.
 // Without a link to the leader, another broker forwards them.
 import type { Observable, Observer } from 'rxjs';
-import { cached } from '../../core/cached.ts';
-import type { BrokerId, ShardId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { consume } from '../../streams/channel.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { HostHeartbeat, HostDuplicate } from '../../streams/envelope.ts';
-import type { Directory } from '../shard/directory.ts';
-import type { ShardHeartbeats } from '../shard/hosts/host-states.ts';
-import type { FromPeer } from '../peers/peer-messages.ts';
-import type { Peers } from '../peers/peers.ts';
-import { repeat } from '../../streams/repeat.ts';
-import { isLinked, relayTo } from '../peers/relay.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { BrokerId, ShardId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { consume } from '../../../streams/channel.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { HostHeartbeat, HostDuplicate } from '../../../streams/envelope.ts';
+import type { Directory } from '../../cluster/shard/directory.ts';
+import type { ShardHeartbeats } from '../../cluster/shard/hosts/host-states.ts';
+import type { FromPeer } from '../../cluster/peers/peer-messages.ts';
+import type { Peers } from '../../cluster/peers/peers.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
+import { isLinked, relayTo } from '../../cluster/peers/relay.ts';
 
 export interface HostHeartbeatsPorts {
   readonly directory: Pick<Directory, 'self' | 'shardOf' | 'leaderOf'>;

@@ -2,13 +2,13 @@
 //
 //   late acknowledgements, or a long line ─┬▶ statechart (machines/pace.ts) ─▶ the pace ─▶ turns (turns.ts) ─▶ send windows
 //   a broker waits for its processor ──────┘
-import type { BrokerId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { type PaceEffect, type PaceEvent, paceMachine } from '../../machines/pace.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import type { Random } from '../../streams/random.ts';
-import { runMachine } from '../../streams/run-machine.ts';
+import type { BrokerId, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { type PaceEffect, type PaceEvent, paceMachine } from '../../../machines/pace.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
+import type { Inspector } from '../../../streams/charts/inspector.ts';
+import type { Random } from '../../../streams/random.ts';
+import { runMachine } from '../../../streams/charts/run-machine.ts';
 import { Turns } from './turns.ts';
 
 export interface Pacing {

@@ -4,11 +4,11 @@
 //   first attempt     that this leader was sent before, or that is in the log      as changes, if they are
 //   retry             that is in the log                                           whole
 //   after a refusal   never                                                        whole
-import { cached } from '../../core/cached.ts';
-import type { Schema } from '../../core/frame.ts';
-import type { BrokerId } from '../../core/ids.ts';
-import { encodeProposal, type ProposalOutcome, type RowProposal, schemasOf } from '../shard/row-proposal.ts';
-import type { Shard } from '../shard/shard.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { Schema } from '../../../core/data/model/frame.ts';
+import type { BrokerId } from '../../../core/base/ids.ts';
+import { encodeProposal, type ProposalOutcome, type RowProposal, schemasOf } from '../../cluster/shard/row-proposal.ts';
+import type { Shard } from '../../cluster/shard/shard.ts';
 
 /** The brokers that were sent the series of a schema. */
 export type SentSchemas = WeakMap<Schema, Set<BrokerId>>;

@@ -1,15 +1,15 @@
 // Sends rows to the leader of their shard, and retries until they are stored or the deadline has passed. Retries are harmless, because the
 // leader drops rows that it already has. So if the leader changes, the router retries without waiting for the old leader's response.
 import { type Subscription, take } from 'rxjs';
-import { unavailable, VedetteError } from '../../core/errors.ts';
-import type { Millis, ShardId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { consume } from '../../streams/channel.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import type { Random } from '../../streams/random.ts';
-import { backoffDelay } from '../../streams/backoff.ts';
-import type { Directory } from '../shard/directory.ts';
-import type { ProposalOutcome, RefusedSamples, RowProposal } from '../shard/row-proposal.ts';
+import { unavailable, VedetteError } from '../../../core/base/errors.ts';
+import type { Millis, ShardId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { consume } from '../../../streams/channel.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
+import type { Random } from '../../../streams/random.ts';
+import { backoffDelay } from '../../../streams/time/backoff.ts';
+import type { Directory } from '../../cluster/shard/directory.ts';
+import type { ProposalOutcome, RefusedSamples, RowProposal } from '../../cluster/shard/row-proposal.ts';
 import { ProposalEncoder, type SentSchemas } from './proposal-encoder.ts';
 
 export interface Router {

@@ -3,9 +3,9 @@
 //   rows arrive ─▶ queue ─▶ a few milliseconds of work ─▶ Raft, heartbeats, timers ─▶ a few milliseconds of work ─▶ …
 //
 // Reading from many sockets can take most of a turn. The queue then runs longer, too. Otherwise a broker would only read, and finish nothing.
-import { limits } from '../../core/limits.ts';
-import { doing } from '../../streams/activity.ts';
-import type { Clock } from '../../streams/clock.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { doing } from '../../../streams/activity.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
 
 export interface RowQueue {
   /**

@@ -3,14 +3,14 @@
 // A replica finds it in the log of the host's shard. After a start, it must first apply that log, while all its agents return. So the search
 // goes on until the replica is current, and the agent has a send window of 0 meanwhile. That delays its rows, so the search is short unless
 // there are many agents.
-import { fitsFrame } from '../../core/frame-check.ts';
-import type { Schema } from '../../core/frame.ts';
-import type { HostId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { vedette } from '../../core/proto.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import type { Directory } from '../shard/directory.ts';
-import type { SchemaCache } from '../shard/schemas.ts';
+import { fitsFrame } from '../../../core/data/model/frame-check.ts';
+import type { Schema } from '../../../core/data/model/frame.ts';
+import type { HostId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
+import type { Directory } from '../../cluster/shard/directory.ts';
+import type { SchemaCache } from '../../cluster/shard/schemas.ts';
 
 export interface SchemaOfferPorts {
   readonly schemas: SchemaCache;

@@ -1,7 +1,7 @@
 // Limits the number of unacknowledged batches of an agent. Like the congestion window of TCP, the limit grows while acknowledgements are
 // fast, and shrinks when they are slow. So under overload, rows wait on the agents and not in the queues of the brokers.
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
 
 const { windowBatches, windowStart, windowMin, quickAckMs, slowAckMs, floodBytes } = limits.ingest;
 const SHRINK = 0.7;

@@ -1,6 +1,6 @@
 // Counts the sessions of a broker. Tokens for the same hosts count as one. If one of them fills the room, the others still get spare places.
-import { VedetteError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
 
 export interface SessionRoom {
   /** @param hosts those that the caller's token is for. @returns a function that frees the place, or the error if there is none. */

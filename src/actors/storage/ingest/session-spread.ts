@@ -5,13 +5,13 @@
 // Invariants
 //   1. A broker gives away only the sessions that it has above the mean. So all of them together never ask too many agents to move.
 //   2. By the numbers that this broker knows, a move never makes the other broker fuller than this one. That keeps agents from being sent back.
-import type { BrokerId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { repeat } from '../../streams/repeat.ts';
-import type { Peers } from '../peers/peers.ts';
-import { isLinked } from '../peers/relay.ts';
-import { inTurn } from '../peers/rests.ts';
+import type { BrokerId, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
+import type { Peers } from '../../cluster/peers/peers.ts';
+import { isLinked } from '../../cluster/peers/relay.ts';
+import { inTurn } from '../../cluster/peers/rests.ts';
 import type { Ingest } from './ingest.ts';
 
 export interface SessionSpread {

@@ -10,10 +10,10 @@
 //   1. Only so many turns are in progress as the brokers finish quickly. So requests between brokers do not time out, and are not repeated.
 //   2. The line is served in order. A turn that is not used, or does not end, gives up its place.
 //   3. A seat's own calls never `tell` it, because its session is about to answer anyway.
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import type { Random } from '../../streams/random.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
+import type { Random } from '../../../streams/random.ts';
 
 const { placesMin, placesShareMin, placesBytesMax, unusedTurnMs, turnMaxMs, strainedTimes, slowTurnMs, lateMs } =
   limits.pacing;

@@ -1,20 +1,20 @@
 // The intake of a broker (sample-intake.ts). Its samples go straight to the leaders of their shards, and the broker sends the heartbeats of
 // their hosts.
-import { unavailable, type VedetteError } from '../../core/errors.ts';
-import type { InternSchema } from '../../core/frame-check.ts';
-import type { SampleRecord } from '../../core/frame.ts';
-import type { HostId, Millis, ShardId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { ReportingHosts } from '../../core/protocols/reporting-hosts.ts';
-import { each, type Work } from '../../core/work.ts';
-import type { HostHeartbeat } from '../../streams/envelope.ts';
-import type { Random } from '../../streams/random.ts';
-import { runWork, whenAborted } from '../../streams/run-work.ts';
+import { unavailable, type VedetteError } from '../../../core/base/errors.ts';
+import type { InternSchema } from '../../../core/data/model/frame-check.ts';
+import type { SampleRecord } from '../../../core/data/model/frame.ts';
+import type { HostId, Millis, ShardId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { ReportingHosts } from '../../../core/data/protocols/reporting-hosts.ts';
+import { each, type Work } from '../../../core/base/work.ts';
+import type { HostHeartbeat } from '../../../streams/envelope.ts';
+import type { Random } from '../../../streams/random.ts';
+import { runWork, whenAborted } from '../../../streams/run-work.ts';
 import { acceptedTimes } from '../ingest/batch-check.ts';
 import { type BatchSplit, createBatchSplit } from '../ingest/batch-split.ts';
 import type { Gatherer } from '../ingest/gatherer.ts';
 import type { RowQueue } from '../ingest/row-queue.ts';
-import type { RefusedSamples } from '../shard/row-proposal.ts';
+import type { RefusedSamples } from '../../cluster/shard/row-proposal.ts';
 import { type OldSamplePorts, refusingBackfill, withRoom } from './old-samples.ts';
 import { createSampleIntake, type Refusal, type SampleIntake, type SampleIntakePorts } from './sample-intake.ts';
 

@@ -3,12 +3,12 @@
 //   body ─▶ an intake of its own ─▶ entries that have only imported samples ─▶ files, cut by the days of these samples
 //
 // So they count toward no limit on series, change the state of no host, and reach no subscriber.
-import { VedetteError } from '../../core/errors.ts';
-import type { SeriesDefinition } from '../../core/frame.ts';
-import type { Retention } from '../../core/history/retention.ts';
-import { DERIVED_FROM, DERIVED_FROM_IN_PROMQL } from '../../core/host-figures/derived.ts';
-import { sortedLabels } from '../../core/names.ts';
-import { DAY_MS } from '../../core/units.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import type { SeriesDefinition } from '../../../core/data/model/frame.ts';
+import type { Retention } from '../../../core/data/history/retention.ts';
+import { DERIVED_FROM, DERIVED_FROM_IN_PROMQL } from '../../../core/data/host-figures/derived.ts';
+import { sortedLabels } from '../../../core/data/model/names.ts';
+import { DAY_MS } from '../../../core/base/text/units.ts';
 import { type BrokerIntakePorts, createBrokerIntake } from './broker-intake.ts';
 import type { SampleIntake } from './sample-intake.ts';
 

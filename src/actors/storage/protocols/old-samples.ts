@@ -1,9 +1,9 @@
 // Keeps an import or a backfill from pushing other samples out of the history (history/history-room.ts).
-import type { SampleRecord } from '../../core/frame.ts';
-import { fileBytesAtMost, isBackfill } from '../../core/history/old-samples.ts';
-import { limits } from '../../core/limits.ts';
-import { type Clock, timeRange } from '../../streams/clock.ts';
-import type { ClusterConfig } from '../control/cluster-config.ts';
+import type { SampleRecord } from '../../../core/data/model/frame.ts';
+import { fileBytesAtMost, isBackfill } from '../../../core/data/history/old-samples.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { type Clock, timeRange } from '../../../streams/time/clock.ts';
+import type { ClusterConfig } from '../../cluster/control/cluster-config.ts';
 import { HistoryBusy, HistoryFull, type HistoryRoom } from '../history/history-room.ts';
 import { acceptedTimes } from '../ingest/batch-check.ts';
 import type { SampleIntake } from './sample-intake.ts';

@@ -1,8 +1,8 @@
 // The HTTP routes for samples from other programs: Prometheus's remote write, and OTLP. They read only the headers.
-import { errorJson, invalidArgument, VedetteError } from '../../core/errors.ts';
-import { opentelemetry, vedette } from '../../core/proto.ts';
-import { type HttpRequest, reply, type Route } from '../api/http-route.ts';
-import { route } from '../api/route.ts';
+import { errorJson, invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { opentelemetry, vedette } from '../../../core/data/proto/proto.ts';
+import { type HttpRequest, reply, type Route } from '../../base/api/http-route.ts';
+import { route } from '../../base/api/route.ts';
 import type { SampleIntake } from './sample-intake.ts';
 
 const { ExportMetricsServiceResponse, Status } = opentelemetry.proto.collector.metrics.v1;

@@ -3,33 +3,33 @@
 //   body ─▶ parser ─▶ blocks and columns ─▶ records ─▶ sink ─▶ acknowledged by a quorum ─▶ answer
 //
 // Invariant: UNAVAILABLE depends on the brokers and on other requests, never on the request itself. Senders repeat such a request for ever.
-import { describeError, invalidArgument, unavailable, VedetteError } from '../../core/errors.ts';
-import type { AcceptedTimes, InternSchema } from '../../core/frame-check.ts';
-import type { SampleRecord } from '../../core/frame.ts';
-import type { HostId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { vedette } from '../../core/proto.ts';
-import { reportFromOtlp } from '../../core/protocols/otlp-metrics.ts';
-import { decodeOtlp, measureOtlp } from '../../core/protocols/otlp-request.ts';
-import { readRemoteWrite } from '../../core/protocols/remote-write.ts';
-import type { ReportedSeries } from '../../core/protocols/reported-series.ts';
-import type { ReportingHosts } from '../../core/protocols/reporting-hosts.ts';
-import { SampleBatch } from '../../core/protocols/sample-batch.ts';
-import { SeriesBlocks } from '../../core/protocols/series-blocks.ts';
-import { snappyHead, uncompressSnappy } from '../../core/protocols/snappy.ts';
-import { MalformedMessage } from '../../core/protocols/wire-reader.ts';
-import type { DefinitionPool } from '../../core/series/definition-pool.ts';
-import { sizeText } from '../../core/units.ts';
-import type { Work } from '../../core/work.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { createQueryQueue } from '../../streams/concurrency.ts';
-import type { Random } from '../../streams/random.ts';
-import { repeat } from '../../streams/repeat.ts';
-import { runWork, whenAborted } from '../../streams/run-work.ts';
-import { hostCheck } from '../access/tokens.ts';
-import { TOKEN_HOST_LENGTH_MAX, TOKEN_HOSTS_MAX } from '../api/caller.ts';
-import type { CallContext } from '../api/monitor-service.ts';
-import { expandSnappy } from '../stores/native-functions.ts';
+import { describeError, invalidArgument, unavailable, VedetteError } from '../../../core/base/errors.ts';
+import type { AcceptedTimes, InternSchema } from '../../../core/data/model/frame-check.ts';
+import type { SampleRecord } from '../../../core/data/model/frame.ts';
+import type { HostId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import { reportFromOtlp } from '../../../core/data/protocols/otlp-metrics.ts';
+import { decodeOtlp, measureOtlp } from '../../../core/data/protocols/otlp-request.ts';
+import { readRemoteWrite } from '../../../core/data/protocols/remote-write.ts';
+import type { ReportedSeries } from '../../../core/data/protocols/reported-series.ts';
+import type { ReportingHosts } from '../../../core/data/protocols/reporting-hosts.ts';
+import { SampleBatch } from '../../../core/data/protocols/sample-batch.ts';
+import { SeriesBlocks } from '../../../core/data/protocols/series-blocks.ts';
+import { snappyHead, uncompressSnappy } from '../../../core/data/protocols/snappy.ts';
+import { MalformedMessage } from '../../../core/data/protocols/wire-reader.ts';
+import type { DefinitionPool } from '../../../core/data/series/definition-pool.ts';
+import { sizeText } from '../../../core/base/text/units.ts';
+import type { Work } from '../../../core/base/work.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { createQueryQueue } from '../../../streams/concurrency.ts';
+import type { Random } from '../../../streams/random.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
+import { runWork, whenAborted } from '../../../streams/run-work.ts';
+import { hostCheck } from '../../cluster/access/tokens.ts';
+import { TOKEN_HOST_LENGTH_MAX, TOKEN_HOSTS_MAX } from '../../base/api/caller.ts';
+import type { CallContext } from '../../base/api/monitor-service.ts';
+import { expandSnappy } from '../../base/stores/native-functions.ts';
 
 /** The samples of a request that were not stored. */
 export interface Refusal {

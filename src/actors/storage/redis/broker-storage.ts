@@ -1,13 +1,13 @@
 // Connects a broker to Redis. Writes the rows of the shards that the broker leads, answers queries if so configured, and reports the status.
-import type { HostId, LogIndex, ShardId } from '../../core/ids.ts';
-import { storageName } from '../../core/storage-url.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import type { Random } from '../../streams/random.ts';
-import type { StorageStatus } from '../api/admin-service.ts';
-import { repeat } from '../../streams/repeat.ts';
-import type { Directory } from '../shard/directory.ts';
-import type { ShardReaders } from '../shard/shard-readers.ts';
+import type { HostId, LogIndex, ShardId } from '../../../core/base/ids.ts';
+import { storageName } from '../../../core/base/net/storage-url.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { Inspector } from '../../../streams/charts/inspector.ts';
+import type { Random } from '../../../streams/random.ts';
+import type { StorageStatus } from '../../base/api/admin-service.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
+import type { Directory } from '../../cluster/shard/directory.ts';
+import type { ShardReaders } from '../../cluster/shard/shard-readers.ts';
 import type { Redis } from './open-redis.ts';
 import type { PoolFigures } from './pool.ts';
 import { createRowWriters } from './row-writers.ts';

@@ -6,9 +6,9 @@
 //
 // Hosts that differ are compared again before they are repaired or reported: a late row may have arrived just then. Hosts that could not be
 // read are tried again as well, so one slow answer does not end the comparison. There are at most `ROUNDS` rounds.
-import { describeError } from '../../core/errors.ts';
-import type { HostId } from '../../core/ids.ts';
-import { forEachConcurrently } from '../../streams/concurrency.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import type { HostId } from '../../../core/base/ids.ts';
+import { forEachConcurrently } from '../../../streams/concurrency.ts';
 import { type Comparison, type createComparison, type Difference, differs, type Range } from './compare.ts';
 
 export interface Findings {

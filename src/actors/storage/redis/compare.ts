@@ -1,8 +1,8 @@
 // Compares a host's rows in Redis with those of the brokers, second by second, and rewrites those that differ.
-import { cached } from '../../core/cached.ts';
-import { describeError, unavailable } from '../../core/errors.ts';
-import type { ClusterId, HostId, Millis } from '../../core/ids.ts';
-import type { vedette } from '../../core/proto.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { describeError, unavailable } from '../../../core/base/errors.ts';
+import type { ClusterId, HostId, Millis } from '../../../core/base/ids.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
 import type { Samples } from './merge-row.ts';
 import { createRowEncoder } from './row-json.ts';
 import type { Done, HostWrite, RowPosition, RowStore, RowOfSecond } from './row-store.ts';

@@ -1,14 +1,14 @@
 // A connection to Redis that reconnects by itself, controlled by the chart in src/machines/redis-connection.ts.
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { RedisMode } from '../../core/storage-url.ts';
-import { type RedisConnectionEffect, redisConnectionMachine } from '../../machines/redis-connection.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import { statePaths } from '../../streams/transition.ts';
-import type { Random } from '../../streams/random.ts';
-import { backoffDelay } from '../../streams/backoff.ts';
-import { runMachine } from '../../streams/run-machine.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { RedisMode } from '../../../core/base/net/storage-url.ts';
+import { type RedisConnectionEffect, redisConnectionMachine } from '../../../machines/redis-connection.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
+import type { Inspector } from '../../../streams/charts/inspector.ts';
+import { statePaths } from '../../../streams/charts/transition.ts';
+import type { Random } from '../../../streams/random.ts';
+import { backoffDelay } from '../../../streams/time/backoff.ts';
+import { runMachine } from '../../../streams/charts/run-machine.ts';
 import { type ReplyCallback, type OpenRedisLink, type RedisCommand, type RedisLink, redisCommand } from './link.ts';
 
 export interface ConnectionPorts {

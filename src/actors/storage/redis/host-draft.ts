@@ -1,13 +1,13 @@
 // Collects the changes of one host for one batch that shard-writer.ts writes to Redis.
-import { cached } from '../../core/cached.ts';
-import type { HostRecord, HostRows, SampleRecord, Schema } from '../../core/frame.ts';
-import { agentsToProto } from '../../core/host-codec.ts';
-import type { HostId, LogIndex } from '../../core/ids.ts';
-import { sortedLabels } from '../../core/names.ts';
-import { isMeasured, timeAt } from '../../core/series/sample-record.ts';
-import { unpack } from '../../core/series-codec.ts';
-import type { Work } from '../../core/work.ts';
-import type { SeriesHost } from '../shard/series/series-store.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { HostRecord, HostRows, SampleRecord, Schema } from '../../../core/data/model/frame.ts';
+import { agentsToProto } from '../../../core/data/model/host-codec.ts';
+import type { HostId, LogIndex } from '../../../core/base/ids.ts';
+import { sortedLabels } from '../../../core/data/model/names.ts';
+import { isMeasured, timeAt } from '../../../core/data/series/sample-record.ts';
+import { unpack } from '../../../core/data/model/series-codec.ts';
+import type { Work } from '../../../core/base/work.ts';
+import type { SeriesHost } from '../../cluster/shard/series/series-store.ts';
 import { isTooLarge, mergeRow, type RowPart } from './merge-row.ts';
 import type { HostWrite, ExistingKey } from './row-store.ts';
 import { plainRows, type RowEncoder } from './row-json.ts';

@@ -1,5 +1,5 @@
 // Reads and writes JSON that is too long for one call of JSON.parse or JSON.stringify, which cannot pause.
-import { joinBytes, type Work } from '../../core/work.ts';
+import { joinBytes, type Work } from '../../../core/base/work.ts';
 
 /** The source of a regular expression for a valid string, with its quotes. */
 export const JSON_STRING = String.raw`"[^"\\\x00-\x1f]*(?:\\(?:["\\/bfnrt]|u[\da-fA-F]{4})[^"\\\x00-\x1f]*)*"`;

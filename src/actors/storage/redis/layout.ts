@@ -1,5 +1,5 @@
 // The keys in Redis. docs/redis.md describes them for other programs.
-import type { HostId } from '../../core/ids.ts';
+import type { HostId } from '../../../core/base/ids.ts';
 
 export interface RedisLayout {
   /** Hash: the data of a host, and the last log entry whose rows are written. */

@@ -1,8 +1,8 @@
 // Asks Redis from time to time how much of its memory is in use. Without `maxmemory`, the memory of its host is the limit. In a Cluster, the
 // fullest node counts.
-import type { Millis } from '../../core/ids.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { repeat } from '../../streams/repeat.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
 import { redisCommand } from './link.ts';
 import type { RedisPool } from './pool.ts';
 

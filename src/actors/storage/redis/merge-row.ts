@@ -1,10 +1,10 @@
 // Encodes a second whose samples arrived in several parts, or must be merged with stored ones (the format is in row-json.ts). The row of a
 // large host has tens of megabytes, so the stored text is not parsed as a whole: it is sorted, and is merged series by series.
-import type { SampleRecord, Schema } from '../../core/frame.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { isMeasured, timeAt } from '../../core/series/sample-record.ts';
-import { sorted, type Work } from '../../core/work.ts';
+import type { SampleRecord, Schema } from '../../../core/data/model/frame.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { isMeasured, timeAt } from '../../../core/data/series/sample-record.ts';
+import { sorted, type Work } from '../../../core/base/work.ts';
 import { JSON_STRING, stringOf, TextBytes } from './json-text.ts';
 import { seriesName } from './series-names.ts';
 

@@ -1,8 +1,8 @@
 // Opens a RowStore in Redis, with connections to the primary and, if there are any, to the replicas.
-import type { RedisStorage } from '../../core/storage-url.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import type { Random } from '../../streams/random.ts';
+import type { RedisStorage } from '../../../core/base/net/storage-url.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { Inspector } from '../../../streams/charts/inspector.ts';
+import type { Random } from '../../../streams/random.ts';
 import type { OpenRedisLink } from './link.ts';
 import { redisLayout } from './layout.ts';
 import { type MemoryWatch, watchMemory } from './memory-watch.ts';

@@ -1,8 +1,8 @@
 // A pool of connections to Redis. Each command uses the connection with the fewest pending bytes. If all are busy, another one is opened,
 // up to a limit, and closed again when it is idle. Each connection reconnects by itself (connection.ts).
-import { unavailable, VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
+import { unavailable, VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
 import { createConnection, type ConnectionPorts, type RedisConnection } from './connection.ts';
 import type { ReplyCallback, OpenRedisLink, RedisCommand, RedisRole } from './link.ts';
 

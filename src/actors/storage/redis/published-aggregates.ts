@@ -1,11 +1,11 @@
 // Writes the newest aggregates of single hosts to Redis, for other programs. Brokers have a cache of their own (result-cache.ts), so
 // aggregates that cannot be written are dropped.
-import type { ReducedGroup, ReduceResult } from '../../core/compute/partial.ts';
-import type { ReduceRequest } from '../../core/compute/request.ts';
-import { decodeSeries } from '../../core/compute/series-group.ts';
-import type { HostId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { seriesKey } from '../../core/names.ts';
+import type { ReducedGroup, ReduceResult } from '../../../core/data/compute/partial.ts';
+import type { ReduceRequest } from '../../../core/data/compute/request.ts';
+import { decodeSeries } from '../../../core/data/compute/series-group.ts';
+import type { HostId, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { seriesKey } from '../../../core/data/model/names.ts';
 import type { RedisLayout } from './layout.ts';
 import { redisCommand } from './link.ts';
 import type { RedisPool } from './pool.ts';

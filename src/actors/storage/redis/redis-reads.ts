@@ -1,12 +1,12 @@
 // Reads from Redis for the reader (`?read=redis`). If Redis fails, or is found to lack rows, the result is null.
-import { cached } from '../../core/cached.ts';
-import type { HostRecord, HostState, SeriesDefinition } from '../../core/frame.ts';
-import { agentsFromProto } from '../../core/host-codec.ts';
-import type { vedette } from '../../core/proto.ts';
-import type { BrokerId, HostId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { Shard, WindowColumn, WindowRead } from '../shard/shard.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { HostRecord, HostState, SeriesDefinition } from '../../../core/data/model/frame.ts';
+import { agentsFromProto } from '../../../core/data/model/host-codec.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import type { BrokerId, HostId, Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { Shard, WindowColumn, WindowRead } from '../../cluster/shard/shard.ts';
 import { TOO_LARGE } from './merge-row.ts';
 import type { Redis } from './open-redis.ts';
 import { parseRow } from './row-json.ts';

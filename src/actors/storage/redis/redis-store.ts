@@ -1,8 +1,8 @@
 // Implements RowStore with pools of connections to Redis.
-import type { HostId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { RedisStorage } from '../../core/storage-url.ts';
-import type { Clock } from '../../streams/clock.ts';
+import type { HostId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { RedisStorage } from '../../../core/base/net/storage-url.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
 import { redisLayout, secondInKey } from './layout.ts';
 import { type ReplyCallback, type RedisCommand, redisCommand } from './link.ts';
 import type { RedisPool } from './pool.ts';

@@ -1,7 +1,7 @@
 // Keeps the bytes of results in Redis for this broker, which alone knows what they are (reader/cached-reductions.ts). A result that cannot be
 // written is dropped.
-import { limits } from '../../core/limits.ts';
-import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Millis } from '../../../core/base/ids.ts';
 import type { RedisLayout } from './layout.ts';
 import { redisCommand } from './link.ts';
 import type { RedisPool } from './pool.ts';

@@ -4,11 +4,11 @@
 //
 // Times are ascending, and series are sorted by name. Missing samples are null, and series without any samples are left out. So the same
 // samples always give the same bytes.
-import { cached } from '../../core/cached.ts';
-import type { Schema } from '../../core/frame.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { finish } from '../../core/work.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { Schema } from '../../../core/data/model/frame.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { finish } from '../../../core/base/work.ts';
 import { NUMBER_BYTES, writeNumber } from './json-numbers.ts';
 import { mergeRow, type RowPart, type Samples, VALUE_BYTES } from './merge-row.ts';
 import { seriesName } from './series-names.ts';

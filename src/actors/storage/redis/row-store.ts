@@ -6,7 +6,7 @@
 //      written in a later term. So data lost in a restart, a flush or a failover is noticed at the next write.
 //   3. After an error, the write may or may not have been made. Repeating it is harmless, because of the position.
 //   4. Data of another cluster is ignored and overwritten, but only if that cluster has not seen the host for a while.
-import type { ClusterId, HostId, LogIndex, Term } from '../../core/ids.ts';
+import type { ClusterId, HostId, LogIndex, Term } from '../../../core/base/ids.ts';
 
 /** Identifies the shard leader that makes a write. */
 export interface Writer {

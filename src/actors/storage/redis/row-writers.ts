@@ -1,9 +1,9 @@
 // Writes the rows of all shards that this broker leads to the additional storage.
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import type { Random } from '../../streams/random.ts';
-import { createShardWriters, type ShardWriters, type ShardWritersPorts } from '../shard/shard-writers.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Inspector } from '../../../streams/charts/inspector.ts';
+import type { Random } from '../../../streams/random.ts';
+import { createShardWriters, type ShardWriters, type ShardWritersPorts } from '../../cluster/shard/shard-writers.ts';
 import { createRowEncoder } from './row-json.ts';
 import type { RowStore } from './row-store.ts';
 import { createShardWriter, type ShardWriter } from './shard-writer.ts';

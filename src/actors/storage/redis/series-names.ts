@@ -2,11 +2,11 @@
 //
 //   system.cpu.time{cpu.mode=user}             labels are sorted by name
 //   disk{mount="a,b",type=ext4}                values and names with , = { } or " are JSON strings
-import { cached } from '../../core/cached.ts';
-import type { SeriesDefinition } from '../../core/frame.ts';
-import { limits } from '../../core/limits.ts';
-import { quotedInKey as quoted } from '../../core/names.ts';
-import { each, sortedTexts, type Work } from '../../core/work.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { SeriesDefinition } from '../../../core/data/model/frame.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { quotedInKey as quoted } from '../../../core/data/model/names.ts';
+import { each, sortedTexts, type Work } from '../../../core/base/work.ts';
 import { JSON_STRING, stringOf } from './json-text.ts';
 
 type Named = Pick<SeriesDefinition, 'metric' | 'labels'>;

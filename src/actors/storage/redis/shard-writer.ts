@@ -8,22 +8,22 @@
 // A row is one value in the store, so each batch that adds to it writes it whole. The second of a large host arrives in hundreds of entries. So a
 // batch with such a host grows, and waits a moment, until it has as many samples as the host has series. If the samples arrive slowly, it waits
 // several times as long as the last merge took, so that writing the row again and again leaves most of the processor to ingest.
-import { cached } from '../../core/cached.ts';
-import type { AppliedEntry } from '../../core/frame.ts';
-import type { ClusterId, HostId, LogIndex, Millis } from '../../core/ids.ts';
-import { isOwnHost } from '../../core/own-hosts.ts';
-import { limits } from '../../core/limits.ts';
-import { sizeText } from '../../core/units.ts';
-import type { Work } from '../../core/work.ts';
-import { type Clock, type Timer, timeRange } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import type { Random } from '../../streams/random.ts';
-import { runWork } from '../../streams/run-work.ts';
-import { runRowWriter } from '../shard/run-row-writer.ts';
-import type { ShardReader } from '../shard/shard-reader.ts';
-import type { ShardReaders } from '../shard/shard-readers.ts';
-import type { LedShardWriter } from '../shard/shard-writers.ts';
-import { lastSeenOf, type Shard } from '../shard/shard.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { AppliedEntry } from '../../../core/data/model/frame.ts';
+import type { ClusterId, HostId, LogIndex, Millis } from '../../../core/base/ids.ts';
+import { isOwnHost } from '../../../core/data/model/own-hosts.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { sizeText } from '../../../core/base/text/units.ts';
+import type { Work } from '../../../core/base/work.ts';
+import { type Clock, type Timer, timeRange } from '../../../streams/time/clock.ts';
+import type { Inspector } from '../../../streams/charts/inspector.ts';
+import type { Random } from '../../../streams/random.ts';
+import { runWork } from '../../../streams/run-work.ts';
+import { runRowWriter } from '../../cluster/shard/run-row-writer.ts';
+import type { ShardReader } from '../../cluster/shard/shard-reader.ts';
+import type { ShardReaders } from '../../cluster/shard/shard-readers.ts';
+import type { LedShardWriter } from '../../cluster/shard/shard-writers.ts';
+import { lastSeenOf, type Shard } from '../../cluster/shard/shard.ts';
 import { HostDraft } from './host-draft.ts';
 import type { RowEncoder } from './row-json.ts';
 import { type RefusedWrite, type RowPosition, type RowStore, type HostWrite } from './row-store.ts';

@@ -1,6 +1,6 @@
 // The script that writes hosts' rows, and the command that runs it.
 import { createHash } from 'node:crypto';
-import { limits } from '../../core/limits.ts';
+import { limits } from '../../../core/base/limits.ts';
 import type { RedisLayout } from './layout.ts';
 import type { RedisCommand } from './link.ts';
 import type { HostWrite, Writer } from './row-store.ts';

@@ -1,6 +1,6 @@
 // The state of a host in the store, as the writer of its shard knows it.
-import type { HostRecord, Schema } from '../../core/frame.ts';
-import type { LogIndex, Millis } from '../../core/ids.ts';
+import type { HostRecord, Schema } from '../../../core/data/model/frame.ts';
+import type { LogIndex, Millis } from '../../../core/base/ids.ts';
 import type { RowPosition } from './row-store.ts';
 
 export interface WrittenHost {

@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createSecureContext, type SecureContext } from 'node:tls';
-import { toUrl } from '../../../core/url.ts';
+import { toUrl } from '../../../core/base/net/url.ts';
 import type { Validity } from '../../dashboard/renewal.ts';
 import type { Order } from './order.ts';
 

@@ -1,7 +1,7 @@
 // Port 80 of a dashboard with a domain. It answers the challenges of the authority, and sends everybody else to HTTPS.
-import { splitAddress } from '../../../core/units.ts';
+import { splitAddress } from '../../../core/base/text/units.ts';
 import { cannotListen } from '../connection-problem.ts';
-import { createNodeServer } from '../node-server.ts';
+import { createNodeServer } from '../http/node-server.ts';
 
 const CHALLENGE = /^\/\.well-known\/acme-challenge\/([\w-]+)$/;
 

@@ -1,8 +1,8 @@
 // Orders one certificate from an ACME authority (RFC 8555), with the challenge http-01.
 import acme from 'acme-client';
-import { describeError } from '../../../core/errors.ts';
-import { limits } from '../../../core/limits.ts';
-import { toUrl } from '../../../core/url.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { toUrl } from '../../../core/base/net/url.ts';
 import { AskLater } from '../../dashboard/renewal.ts';
 import { proxyFor } from '../notifications/proxy.ts';
 import { beginningOf, httpRequest, retryAfterOf } from '../outgoing/http-client.ts';

@@ -5,13 +5,13 @@
 import { existsSync, lstatSync, statSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
-import type { Container } from '../../../core/containers/container.ts';
-import { EVENT_FILTERS, fieldOf, parseContainer, parseEvent, parseList } from '../../../core/containers/docker-api.ts';
-import { findLacking, type SwarmState } from '../../../core/containers/swarm.ts';
-import { unavailable } from '../../../core/errors.ts';
-import { limits } from '../../../core/limits.ts';
-import { type Engine, type LogPart, NO_LOG } from '../../agent/containers/engine.ts';
-import { readWord } from '../../agent/host/files.ts';
+import type { Container } from '../../../core/host/containers/container.ts';
+import { EVENT_FILTERS, fieldOf, parseContainer, parseEvent, parseList } from '../../../core/host/containers/docker-api.ts';
+import { findLacking, type SwarmState } from '../../../core/host/containers/swarm.ts';
+import { unavailable } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { type Engine, type LogPart, NO_LOG } from '../../agent/watch/containers/engine.ts';
+import { readWord } from '../../agent/watch/host/files.ts';
 import { ENGINE_SOCKETS } from './find-engine.ts';
 import { jsonOf, socketHttp } from './socket-http.ts';
 
@@ -156,7 +156,7 @@ export function askEngine(socket: string, root: string): Engine {
       const json = await describe(id, signal);
       if (json === null) return [];
       const log = await get(`/containers/${id}/logs?stdout=1&stderr=1&timestamps=1&tail=${logLines}`, signal);
-      const { lastLinesOf } = await import('../../../core/containers/last-lines.ts');
+      const { lastLinesOf } = await import('../../../core/host/containers/last-lines.ts');
       // Some drivers keep no log that can be read.
       return lastLinesOf(json, log.status === 200 ? log.body : new Uint8Array());
     },

@@ -1,9 +1,9 @@
 // Finds the socket at which an agent can ask Docker or Podman: that of the engine, or that of its relay (relay.ts).
 import { accessSync, constants, existsSync, realpathSync, statSync } from 'node:fs';
-import type { Runtime } from '../../../core/containers/container.ts';
-import { unavailable } from '../../../core/errors.ts';
-import type { Engine, EngineStart } from '../../agent/containers/engine.ts';
-import { targetOf } from '../../agent/host/files.ts';
+import type { Runtime } from '../../../core/host/containers/container.ts';
+import { unavailable } from '../../../core/base/errors.ts';
+import type { Engine, EngineStart } from '../../agent/watch/containers/engine.ts';
+import { targetOf } from '../../agent/watch/host/files.ts';
 
 export const ENGINE_SOCKETS: Readonly<Record<Runtime, string>> = {
   docker: '/run/docker.sock',

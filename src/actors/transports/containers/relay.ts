@@ -4,19 +4,19 @@
 //
 // Invariants
 //   1. No text of a request reaches the engine, but numbers, and the id of a container that the engine has named to the relay.
-//   2. An answer has only the fields of core/containers/container.ts and swarm.ts. It has log lines only if the relay's own flags allow them.
+//   2. An answer has only the fields of core/host/containers/container.ts and swarm.ts. It has log lines only if the relay's own flags allow them.
 import { rmSync, statSync } from 'node:fs';
 import type { Server, ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
-import { type Container, type ContainerEvent, lastingName, type Listed } from '../../../core/containers/container.ts';
-import type { SwarmState } from '../../../core/containers/swarm.ts';
-import { describeError, unavailable } from '../../../core/errors.ts';
-import { limits } from '../../../core/limits.ts';
-import type { Line } from '../../../core/log-lines/lines.ts';
-import { matchesAny } from '../../../core/log-search/scope.ts';
-import type { Engine } from '../../agent/containers/engine.ts';
-import { http } from '../node-http.ts';
+import { type Container, type ContainerEvent, lastingName, type Listed } from '../../../core/host/containers/container.ts';
+import type { SwarmState } from '../../../core/host/containers/swarm.ts';
+import { describeError, unavailable } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Line } from '../../../core/host/log-lines/lines.ts';
+import { matchesAny } from '../../../core/host/log-search/scope.ts';
+import type { Engine } from '../../agent/watch/containers/engine.ts';
+import { http } from '../http/node-http.ts';
 import { jsonOf, socketHttp } from './socket-http.ts';
 
 const QUESTION =

@@ -1,9 +1,9 @@
 // HTTP on a local socket.
 import type { Agent, IncomingMessage } from 'node:http';
-import { parseAnswer } from '../../../core/containers/docker-api.ts';
-import { unavailable } from '../../../core/errors.ts';
-import { limits } from '../../../core/limits.ts';
-import { http } from '../node-http.ts';
+import { parseAnswer } from '../../../core/host/containers/docker-api.ts';
+import { unavailable } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { http } from '../http/node-http.ts';
 
 export interface Answer {
   readonly status: number;

@@ -1,7 +1,7 @@
 // Accepts all connections that wait. Node.js accepts one in each turn of its event loop, which is only a few a second in a busy broker.
 import { type Server, Socket } from 'node:net';
-import { limits } from '../../../core/limits.ts';
-import { nativeAccept } from '../../stores/native-functions.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { nativeAccept } from '../../base/stores/native-functions.ts';
 
 /** Node.js does not expose the descriptor of a server. */
 const descriptorOf = (server: Server): number => (server as { _handle?: { fd?: number } })._handle?.fd ?? -1;

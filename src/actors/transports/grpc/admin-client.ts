@@ -3,18 +3,18 @@
 // timeout extends the deadline.
 //
 // Invariant: a change that carries the result of `call()` is made at most once, even if several brokers receive it
-// (core/control/control-sessions.ts).
-import { describeError, type ErrorCode, VedetteError } from '../../../core/errors.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import type { vedette } from '../../../core/proto.ts';
-import type { Clock } from '../../../streams/clock.ts';
+// (core/features/control/control-sessions.ts).
+import { describeError, type ErrorCode, VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
 import type { Random } from '../../../streams/random.ts';
-import { backoffDelay } from '../../../streams/backoff.ts';
+import { backoffDelay } from '../../../streams/time/backoff.ts';
 import { createGrpcClient, type Credentials, noCredentials } from '../credentials.ts';
 import { channelOptions, unaryCall } from './grpc-client.ts';
 import { adminDefinition, type Method } from './grpc-definitions.ts';
-import { sleep } from '../../../streams/sleep.ts';
+import { sleep } from '../../../streams/time/sleep.ts';
 import { isNoAnswer, noAnswerText } from './grpc-status.ts';
 
 /** Errors after which another broker, or a later attempt, may succeed. */

@@ -1,7 +1,7 @@
 // Converts between AdminService and the messages of proto/vedette/v1/admin.proto.
-import { gapsFrom } from '../../../core/history/gaps.ts';
-import type { vedette } from '../../../core/proto.ts';
-import { changeTexts } from '../../access/change-text.ts';
+import { gapsFrom } from '../../../core/data/history/gaps.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import { changeTexts } from '../../cluster/access/change-text.ts';
 import type {
   AdminService,
   Admission,
@@ -10,9 +10,9 @@ import type {
   NodeStatus,
   ShardMove,
   SessionCall,
-} from '../../api/admin-service.ts';
-import type { ADMIN, FullRequest, Response } from '../../api/grpc-methods.ts';
-import { configFrom } from '../../control/cluster-config.ts';
+} from '../../base/api/admin-service.ts';
+import type { ADMIN, FullRequest, Response } from '../../base/api/grpc-methods.ts';
+import { configFrom } from '../../cluster/control/cluster-config.ts';
 
 type Answers = { [Name in keyof typeof ADMIN]: (request: FullRequest<Name>) => Promise<Response<Name>> };
 type Changes = { [Name in keyof typeof ADMIN]?: (request: FullRequest<Name>) => string | Promise<string> };

@@ -1,7 +1,7 @@
 // The answer to Aggregate may have millions of numbers, so it is encoded and decoded outside of grpc-js, where the work can pause.
-import { vedette } from '../../../core/proto.ts';
-import { decodeInParts, encodeInParts } from '../../../core/proto-parts.ts';
-import type { Work } from '../../../core/work.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import { decodeInParts, encodeInParts } from '../../../core/data/proto/proto-parts.ts';
+import type { Work } from '../../../core/base/work.ts';
 
 type Series = vedette.v1.IAggregateSeries;
 

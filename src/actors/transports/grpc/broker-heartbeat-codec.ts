@@ -1,6 +1,6 @@
 // Encodes the heartbeats between brokers. Lists are packed numbers, because a heartbeat is sent twenty times a second.
-import { groupFromNumber, groupNumber } from '../../../core/ids.ts';
-import type { vedette } from '../../../core/proto.ts';
+import { groupFromNumber, groupNumber } from '../../../core/base/ids.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
 import type { BrokerHeartbeat } from '../../../streams/envelope.ts';
 
 export function encodeBrokerHeartbeat({

@@ -4,7 +4,7 @@
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import type { ChannelCredentials } from '@grpc/grpc-js';
-import { limits } from '../../../core/limits.ts';
+import { limits } from '../../../core/base/limits.ts';
 import { SocketChannel } from './socket-channel.ts';
 
 /** Flow control ends at one window. Only a peer that asks for answers, such as to pings, and does not read them gets beyond that. */

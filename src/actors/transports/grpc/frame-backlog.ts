@@ -4,7 +4,7 @@
 // Invariants
 //   1. Messages of one kind keep their order. A message may pass those of other kinds.
 //   2. Of the broker's heartbeats, only the newest waits. It says all that the earlier ones did.
-import { limits } from '../../../core/limits.ts';
+import { limits } from '../../../core/base/limits.ts';
 import type { PeerMessage } from '../../../streams/envelope.ts';
 
 export interface Waiting {

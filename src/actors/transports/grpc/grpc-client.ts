@@ -1,12 +1,12 @@
 // Implements MonitorClient with gRPC.
 import type { ChannelOptions, ClientReadableStream, Metadata, ServiceError } from '@grpc/grpc-js';
 import { Subject } from 'rxjs';
-import { cached } from '../../../core/cached.ts';
-import { VedetteError } from '../../../core/errors.ts';
-import type { vedette } from '../../../core/proto.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
 import { whenAborted } from '../../../streams/run-work.ts';
 import type { Source } from '../../../streams/sink.ts';
-import { type CallOptions, clientOf, type MonitorClient } from '../../api/monitor-client.ts';
+import { type CallOptions, clientOf, type MonitorClient } from '../../base/api/monitor-client.ts';
 import { type Credentials, type GrpcClient, noCredentials } from '../credentials.ts';
 import { runTransportWork } from '../transport-work.ts';
 import { decodeAggregate } from './aggregate-codec.ts';

@@ -1,9 +1,9 @@
 // The table of methods (api/grpc-methods.ts) in the form that grpc-js takes.
-import type { VedetteError } from '../../../core/errors.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { bytes, type Entry, forEachMethod } from '../../api/grpc-method.ts';
-import type { FullRequest, FullResponse, MethodName, Request, Response } from '../../api/grpc-methods.ts';
-import { ADMIN, CALLS, HEALTH, METHODS, OTLP, RAFT, STREAMS } from '../../api/grpc-methods.ts';
+import type { VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { bytes, type Entry, forEachMethod } from '../../base/api/grpc-method.ts';
+import type { FullRequest, FullResponse, MethodName, Request, Response } from '../../base/api/grpc-methods.ts';
+import { ADMIN, CALLS, HEALTH, METHODS, OTLP, RAFT, STREAMS } from '../../base/api/grpc-methods.ts';
 import { refusalOf } from './grpc-sizes.ts';
 import { encodePeerFrame } from './raft-frame-encoder.ts';
 

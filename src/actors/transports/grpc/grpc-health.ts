@@ -2,9 +2,9 @@
 //
 // Watchers get the current status and each change. A slow watcher may miss some changes, but always gets the latest status.
 import type { sendUnaryData, ServerUnaryCall, ServerWritableStream, UntypedServiceImplementation } from '@grpc/grpc-js';
-import { VedetteError } from '../../../core/errors.ts';
-import { limits } from '../../../core/limits.ts';
-import { grpc } from '../../../core/proto.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { grpc } from '../../../core/data/proto/proto.ts';
 import { toStatus } from './grpc-status.ts';
 
 const { HealthCheckResponse } = grpc.health.v1;

@@ -5,13 +5,13 @@
 import { lookup } from 'node:dns';
 import type { ServerDuplexStream } from '@grpc/grpc-js';
 import { type Observable, Subject } from 'rxjs';
-import type { BrokerId } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import type { vedette } from '../../../core/proto.ts';
-import { splitAddress } from '../../../core/units.ts';
+import type { BrokerId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import { splitAddress } from '../../../core/base/text/units.ts';
 import { entryBytes, type PeerMessage, rowBytes } from '../../../streams/envelope.ts';
 import type { Wire } from '../../../streams/wire.ts';
-import type { AcceptedPeer, PeerTransport } from '../../peers/peers.ts';
+import type { AcceptedPeer, PeerTransport } from '../../cluster/peers/peers.ts';
 import { type Credentials, noCredentials } from '../credentials.ts';
 import { addToBacklog, takeBundle, type Waiting } from './frame-backlog.ts';
 import { wireOverStream } from './grpc-wire.ts';

@@ -6,8 +6,8 @@ import { fileURLToPath } from 'node:url';
 import type { Server, ServerDuplexStream } from '@grpc/grpc-js';
 import type { loadSync } from '@grpc/proto-loader';
 import type { ReflectionService } from '@grpc/reflection';
-import { present } from '../../../core/assert.ts';
-import { packageRoot } from '../../stores/package-root.ts';
+import { present } from '../../../core/base/assert.ts';
+import { packageRoot } from '../../base/stores/package-root.ts';
 
 type Definition = Parameters<Server['addService']>[0];
 type Implementation = Parameters<Server['addService']>[1];

@@ -1,11 +1,11 @@
 // Keeps small gRPC requests from taking much memory.
 import type { ServerInterceptingCall, ServerInterceptor } from '@grpc/grpc-js';
-import { tooManyItems } from '../../../core/decoded-size.ts';
-import { describeError, invalidArgument, VedetteError } from '../../../core/errors.ts';
-import { limits } from '../../../core/limits.ts';
-import { type Decoder, protoSize } from '../../../core/proto-size.ts';
-import { finish } from '../../../core/work.ts';
-import { unzipInTurn } from '../unzip-turns.ts';
+import { tooManyItems } from '../../../core/base/decoded-size.ts';
+import { describeError, invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { type Decoder, protoSize } from '../../../core/data/proto/proto-size.ts';
+import { finish } from '../../../core/base/work.ts';
+import { unzipInTurn } from '../http/unzip-turns.ts';
 import { toStatus } from './grpc-status.ts';
 
 /** A shorter message stays within the limits, whatever it holds. */

@@ -1,12 +1,12 @@
 // Sends snapshots over gRPC. Each has its own stream and connection.
 import type { ClientDuplexStream, ServerDuplexStream } from '@grpc/grpc-js';
 import { Subject } from 'rxjs';
-import { unreachable } from '../../../core/assert.ts';
-import type { BrokerId } from '../../../core/ids.ts';
-import type { vedette } from '../../../core/proto.ts';
+import { unreachable } from '../../../core/base/assert.ts';
+import type { BrokerId } from '../../../core/base/ids.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
 import type { SnapshotMessage } from '../../../streams/snapshot-message.ts';
 import type { Wire } from '../../../streams/wire.ts';
-import type { SnapshotTransport } from '../../raft/snapshots/snapshot-transfer.ts';
+import type { SnapshotTransport } from '../../cluster/raft/snapshots/snapshot-transfer.ts';
 import { type Credentials, noCredentials } from '../credentials.ts';
 import { raftDefinition } from './grpc-definitions.ts';
 import { dialStream, wireOverStream } from './grpc-wire.ts';

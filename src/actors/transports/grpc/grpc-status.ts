@@ -1,6 +1,6 @@
 // Converts between VedetteError and gRPC status. The trailers `vedette-field` and `vedette-retry-after-ms` carry the additional fields.
 import { Metadata, type ServiceError, status } from '@grpc/grpc-js';
-import { type ErrorCode, VedetteError } from '../../../core/errors.ts';
+import { type ErrorCode, VedetteError } from '../../../core/base/errors.ts';
 import { connectionProblem } from '../connection-problem.ts';
 
 const FIELD = 'vedette-field';

@@ -1,6 +1,6 @@
 // Larger HTTP/2 flow-control windows. With the default, a stream transfers only 64 KB per turn of the receiver's event loop.
 import type { Http2Server, ServerHttp2Session } from 'node:http2';
-import { limits } from '../../../core/limits.ts';
+import { limits } from '../../../core/base/limits.ts';
 
 const { windowBytes } = limits.transport;
 

@@ -1,8 +1,8 @@
 // Implements Wire for both ends of a bidirectional gRPC stream.
 import type { ClientDuplexStream } from '@grpc/grpc-js';
 import { Subject } from 'rxjs';
-import { unavailable } from '../../../core/errors.ts';
-import { limits } from '../../../core/limits.ts';
+import { unavailable } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
 import type { Wire } from '../../../streams/wire.ts';
 import { createGrpcClient, type Credentials } from '../credentials.ts';
 import { channelOptions } from './grpc-client.ts';

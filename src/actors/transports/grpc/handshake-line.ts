@@ -5,8 +5,8 @@
 //   1. Other brokers go first, because the cluster serves nobody without them.
 //   2. Addresses take turns, and one without a waiting connection finds room in a full line. So one client cannot lock out the others.
 import type { Server, Socket } from 'node:net';
-import { cached } from '../../../core/cached.ts';
-import { limits } from '../../../core/limits.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { limits } from '../../../core/base/limits.ts';
 
 const { handshakeBurst, handshakeEveryMs, busyHandshakeEveryMs, handshakesWaitingMax } = limits.pacing;
 

@@ -1,7 +1,7 @@
 // Encodes which shards a broker leads, with their members (ShardLeads in proto/vedette/v1/peer.proto). Each broker is named once, in
 // `brokers`; the shards refer to it by its position there.
-import type { BrokerId } from '../../../core/ids.ts';
-import type { vedette } from '../../../core/proto.ts';
+import type { BrokerId } from '../../../core/base/ids.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
 import type { ShardLeads } from '../../../streams/envelope.ts';
 
 export function encodeLeads({ shards, layout }: ShardLeads): vedette.v1.IShardLeads {

@@ -2,7 +2,7 @@
 import { isIP } from 'node:net';
 import { type ChannelOptions, connectivityState } from '@grpc/grpc-js';
 import { type Observable, Subject } from 'rxjs';
-import { splitAddress } from '../../../core/units.ts';
+import { splitAddress } from '../../../core/base/text/units.ts';
 import { createGrpcClient, type Credentials, type GrpcClient } from '../credentials.ts';
 
 /** Longer than a connection takes on the slowest link that is supported. */

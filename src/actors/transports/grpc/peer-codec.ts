@@ -1,11 +1,11 @@
 // Encodes the messages between brokers as frames of proto/vedette/v1/peer.proto.
-import { gapsFrom } from '../../../core/history/gaps.ts';
-import { assert, unreachable } from '../../../core/assert.ts';
-import type { ErrorCode } from '../../../core/errors.ts';
-import { agentsFromProto, agentsToProto } from '../../../core/host-codec.ts';
-import { type BrokerId, type ClusterId, groupFromNumber, groupNumber, type HostId } from '../../../core/ids.ts';
-import type { vedette } from '../../../core/proto.ts';
-import { listFromProto, listToProto } from '../../../core/services/host-service.ts';
+import { gapsFrom } from '../../../core/data/history/gaps.ts';
+import { assert, unreachable } from '../../../core/base/assert.ts';
+import type { ErrorCode } from '../../../core/base/errors.ts';
+import { agentsFromProto, agentsToProto } from '../../../core/data/model/host-codec.ts';
+import { type BrokerId, type ClusterId, groupFromNumber, groupNumber, type HostId } from '../../../core/base/ids.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import { listFromProto, listToProto } from '../../../core/data/model/host-service.ts';
 import type { RaftMessage, TermRun } from '../../../machines/raft/messages.ts';
 import type { HostHeartbeat, CarriedEntry, PeerMessage, RaftEnvelope } from '../../../streams/envelope.ts';
 import { decodeLeads, encodeLeads } from './leads-codec.ts';

@@ -14,7 +14,7 @@
 import { randomUUID } from 'node:crypto';
 import { EventEmitter } from 'node:events';
 import { Metadata, type ServerDuplexStream } from '@grpc/grpc-js';
-import type { vedette } from '../../../core/proto.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
 import type { Credentials } from '../credentials.ts';
 import { raftDefinition } from './grpc-definitions.ts';
 import { dialStream } from './grpc-wire.ts';

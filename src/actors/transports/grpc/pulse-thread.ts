@@ -2,7 +2,7 @@
 import { type ClientHttp2Stream, connect } from 'node:http2';
 import { isIP } from 'node:net';
 import { parentPort, workerData } from 'node:worker_threads';
-import { toUrl } from '../../../core/url.ts';
+import { toUrl } from '../../../core/base/net/url.ts';
 import type { PulseSettings, PulseTargets } from './pulses.ts';
 
 const { path, frame } = workerData as PulseSettings;

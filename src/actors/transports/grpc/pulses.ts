@@ -2,15 +2,15 @@
 // loop on each side, and waits behind rows and answers in its stream. So under load, turns of 100 ms already cause silences of 300 ms.
 // peers/broker-heartbeats.ts says what the receiver makes of a pulse.
 import { Worker } from 'node:worker_threads';
-import { describeError } from '../../../core/errors.ts';
-import type { BrokerId, Millis } from '../../../core/ids.ts';
-import { vedette } from '../../../core/proto.ts';
-import type { Clock } from '../../../streams/clock.ts';
-import { repeat } from '../../../streams/repeat.ts';
-import { RAFT } from '../../api/grpc-methods.ts';
-import { restMsFor } from '../../peers/rests.ts';
-import type { IdentityStore } from '../../stores/identity.ts';
-import { threadProgram } from '../../stores/thread-program.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import type { BrokerId, Millis } from '../../../core/base/ids.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
+import { RAFT } from '../../base/api/grpc-methods.ts';
+import { restMsFor } from '../../cluster/peers/rests.ts';
+import type { IdentityStore } from '../../base/stores/identity.ts';
+import { threadProgram } from '../../base/stores/thread-program.ts';
 import type { Certificates } from '../certificates.ts';
 
 export interface PulseSettings {

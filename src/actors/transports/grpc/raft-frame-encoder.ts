@@ -2,7 +2,7 @@
 // for every enclosing message. The result is identical.
 //
 //   frame { raft { message { group, term, append { prevIndex, …, entry { term, kind, payload }, … } }, … } }
-import { vedette } from '../../../core/proto.ts';
+import { vedette } from '../../../core/data/proto/proto.ts';
 
 type Message = vedette.v1.IRaftMessage;
 type Append = vedette.v1.IAppendEntries;

@@ -1,10 +1,10 @@
 // Encodes requests between brokers and their responses (PeerRequest and PeerResponse in proto/vedette/v1/peer.proto).
-import { unreachable } from '../../../core/assert.ts';
-import { resultFromProto } from '../../../core/control/control-sessions.ts';
-import type { ErrorCode } from '../../../core/errors.ts';
-import { type BrokerId, groupFromNumber, groupNumber, type HostId, shardGroup } from '../../../core/ids.ts';
-import { notDone } from '../../../core/outcome.ts';
-import type { vedette } from '../../../core/proto.ts';
+import { unreachable } from '../../../core/base/assert.ts';
+import { resultFromProto } from '../../../core/features/control/control-sessions.ts';
+import type { ErrorCode } from '../../../core/base/errors.ts';
+import { type BrokerId, groupFromNumber, groupNumber, type HostId, shardGroup } from '../../../core/base/ids.ts';
+import { notDone } from '../../../core/data/cluster/outcome.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
 import type { RequestMessage, ResponseMessage, RpcBatch, RpcOutcome, RpcRequest } from '../../../streams/envelope.ts';
 
 /** The position is the number on the wire. */

@@ -3,14 +3,14 @@
 import { fork } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { limits } from '../../core/limits.ts';
-import type { ChildProcesses } from '../processes/supervisor.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { ChildProcesses } from '../../base/processes/supervisor.ts';
 import { openLogFile } from './log-file.ts';
 
 /**
  * @param program the module to run with each child's arguments.
  * @param logDirectory created if it does not exist. With null, the output goes to this process's stderr.
- * @param answer handles requests from a child over the channel (`supervisorChannel` in cli/common/process.ts).
+ * @param answer handles requests from a child over the channel (`supervisorChannel` in cli/common/process/process.ts).
  */
 export function createChildProcesses(
   program: string,

@@ -5,12 +5,12 @@ import { rm } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { EngineAnswer } from '../history/engine-messages.ts';
-import type { EngineProcesses } from '../history/engine-client.ts';
-import { removeBusyDirectory } from '../stores/remove-busy-directory.ts';
+import type { EngineAnswer } from '../../storage/history/engine/engine-messages.ts';
+import type { EngineProcesses } from '../../storage/history/engine/engine-client.ts';
+import { removeBusyDirectory } from '../../base/stores/disk/remove-busy-directory.ts';
 
 const isSource = import.meta.url.endsWith('.ts');
-const program = fileURLToPath(new URL(`../history/engine/main.${isSource ? 'ts' : 'js'}`, import.meta.url));
+const program = fileURLToPath(new URL(`../../storage/history/engine/main.${isSource ? 'ts' : 'js'}`, import.meta.url));
 /** Pauses do no harm in the child, and collecting garbage in one go takes the least processor time. */
 const THRIFTY_GC = ['--single-threaded-gc', '--no-incremental-marking'];
 const OUTPUT_KEPT = 4_000;

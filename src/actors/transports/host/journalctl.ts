@@ -1,11 +1,11 @@
-// Runs `journalctl`, for agent/last-words.ts, agent/units/watch-errors.ts and agent/logs.
+// Runs `journalctl`, for agent/watch/last-words.ts, agent/watch/units/watch-errors.ts and agent/logs.
 import { execFile, spawn } from 'node:child_process';
 import { setPriority } from 'node:os';
 import { createInterface } from 'node:readline';
-import { describeError, unavailable } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { plainText } from '../../core/log-lines/lines.ts';
-import { whenAborted } from '../../streams/run-work.ts';
+import { describeError, unavailable } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { plainText } from '../../../core/host/log-lines/lines.ts';
+import { whenAborted } from '../../../streams/run-work.ts';
 
 type Journalctl = (args: readonly string[], signal: AbortSignal) => Promise<string>;
 

@@ -1,9 +1,9 @@
 // Lists the TCP sockets of this host through netlink. Node.js cannot do that without the addon.
 import { constants } from 'node:os';
 import { getSystemErrorName } from 'node:util';
-import { limits } from '../../core/limits.ts';
-import type { SocketList } from '../../core/waits/socket-list.ts';
-import { nativeListSockets } from '../stores/native-functions.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { SocketList } from '../../../core/host/waits/socket-list.ts';
+import { nativeListSockets } from '../../base/stores/native-functions.ts';
 
 const { socketsMax } = limits.connections;
 const NO_ADDON =

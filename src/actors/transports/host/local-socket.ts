@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
-import { splitAddress } from '../../core/units.ts';
-import { whenAborted } from '../../streams/run-work.ts';
+import { splitAddress } from '../../../core/base/text/units.ts';
+import { whenAborted } from '../../../streams/run-work.ts';
 
 /** Connects to HOST:PORT, or to the Unix socket at a path. @param signal closes the connection. */
 export async function openLocalSocket(address: string, signal: AbortSignal, hasTls = false): Promise<Socket> {

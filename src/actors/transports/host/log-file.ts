@@ -4,7 +4,7 @@
 //   NAME.log      grows up to the limit, and is then renamed
 //   NAME.log.1    the previous file
 import { closeSync, fstatSync, openSync, renameSync, writeSync } from 'node:fs';
-import { sizeText } from '../../core/units.ts';
+import { sizeText } from '../../../core/base/text/units.ts';
 
 export interface LogFile {
   write(chunk: Uint8Array): void;

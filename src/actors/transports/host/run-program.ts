@@ -1,7 +1,7 @@
 // Runs a program of the host without a shell, in a process group of its own. It gets none of this process's secrets.
 import { spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
-import type { Exit } from '../../core/scripts/results.ts';
+import type { Exit } from '../../../core/host/scripts/results.ts';
 
 export interface RunOptions {
   readonly directory: string;

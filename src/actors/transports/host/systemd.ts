@@ -1,7 +1,7 @@
 // Asks systemd about the host.
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { nativeIsClockSynchronized } from '../stores/native-functions.ts';
+import { nativeIsClockSynchronized } from '../../base/stores/native-functions.ts';
 
 const TIMEOUT_MS = 5_000;
 /** Each question starts systemd-timedated, which writes to the journal. */

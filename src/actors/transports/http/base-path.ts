@@ -1,6 +1,6 @@
 // A dashboard behind a proxy may be under a path, such as /vedette. Some proxies remove it from requests, and others do not, so the server
 // accepts both forms. All addresses that it sends have the base path.
-import { invalidArgument } from '../../core/errors.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
 
 /** These characters need no escape in a URL, a cookie or HTML. */
 const SEGMENT = /^(?!\.+$)[\w.~-]+$/;

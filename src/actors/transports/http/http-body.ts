@@ -1,13 +1,13 @@
 // Reads the body of an HTTP request, up to its limit.
 import type { IncomingMessage } from 'node:http';
 import { gunzip } from 'node:zlib';
-import { checkCount, tooLargeBody } from '../../core/decoded-size.ts';
-import { invalidArgument, type VedetteError } from '../../core/errors.ts';
-import { decoded } from '../../core/http-url.ts';
-import { checkJsonSize } from '../../core/json-size.ts';
-import { limits } from '../../core/limits.ts';
-import { sizeText } from '../../core/units.ts';
-import type { BodyKind } from '../api/http-route.ts';
+import { checkCount, tooLargeBody } from '../../../core/base/decoded-size.ts';
+import { invalidArgument, type VedetteError } from '../../../core/base/errors.ts';
+import { decoded } from '../../../core/base/net/http-url.ts';
+import { checkJsonSize } from '../../../core/base/text/json-size.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { sizeText } from '../../../core/base/text/units.ts';
+import type { BodyKind } from '../../base/api/http-route.ts';
 import { unzipInTurn } from './unzip-turns.ts';
 
 const BODY_BYTES_MAX = 1024 * 1024;

@@ -2,9 +2,9 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type Duplex, pipeline, Readable } from 'node:stream';
 import { gzip, gzipSync } from 'node:zlib';
-import { type ErrorCode, errorJson, VedetteError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import type { Route } from '../api/http-route.ts';
+import { type ErrorCode, errorJson, VedetteError } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Route } from '../../base/api/http-route.ts';
 import { http } from './node-http.ts';
 
 const COMPRESS_BYTES_MIN = 2 * 1024;

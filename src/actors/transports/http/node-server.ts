@@ -4,10 +4,10 @@ import { createServer as createTlsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { SecureContext, TlsOptions, TLSSocket } from 'node:tls';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { sizeText } from '../../core/units.ts';
-import { type Certificates, disconnectOnNewAuthority } from './certificates.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { sizeText } from '../../../core/base/text/units.ts';
+import { type Certificates, disconnectOnNewAuthority } from '../certificates.ts';
 import { refuseSocket } from './http-response.ts';
 import { http } from './node-http.ts';
 

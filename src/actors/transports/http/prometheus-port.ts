@@ -8,9 +8,9 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Agent, request as requestHttps } from 'node:https';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
-import { describeError } from '../../core/errors.ts';
-import { splitAddress } from '../../core/units.ts';
-import { parseUrl } from '../../core/url.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import { splitAddress } from '../../../core/base/text/units.ts';
+import { parseUrl } from '../../../core/base/net/url.ts';
 import { http, POOL } from './node-http.ts';
 
 export interface PortSettings {

@@ -1,9 +1,9 @@
 // Serves one page of metrics, as an exporter does. It has no login, and answers to any host name, because a prometheus.yml may use any.
 import { createServer } from 'node:http';
-import { describeError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { splitAddress } from '../../core/units.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { splitAddress } from '../../../core/base/text/units.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
 
 const RETRY_MS: Millis = 5_000;
 const CONNECTIONS_MAX = 100;

@@ -3,11 +3,11 @@
 import type { Duplex } from 'node:stream';
 import { type Observable, ReplaySubject, Subject } from 'rxjs';
 import { type WebSocket, WebSocketServer } from 'ws';
-import { unavailable } from '../../core/errors.ts';
-import { type Caller, checkRole } from '../api/caller.ts';
-import { BINARY_SUBPROTOCOL, POLICY_VIOLATION } from '../dashboard/browser-messages.ts';
-import { type Gate, openGate } from './access.ts';
-import type { BrowserConnection } from '../dashboard/browser-connection.ts';
+import { unavailable } from '../../../core/base/errors.ts';
+import { type Caller, checkRole } from '../../base/api/caller.ts';
+import { BINARY_SUBPROTOCOL, POLICY_VIOLATION } from '../../dashboard/live/browser-messages.ts';
+import { type Gate, openGate } from '../access.ts';
+import type { BrowserConnection } from '../../dashboard/live/browser-connection.ts';
 import type { HttpServer } from './http-server.ts';
 
 export interface WsServer {

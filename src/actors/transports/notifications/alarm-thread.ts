@@ -5,8 +5,8 @@ import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { compileFunction } from 'node:vm';
 import { parentPort, workerData } from 'node:worker_threads';
-import type { Millis } from '../../../core/ids.ts';
-import { upkeep } from '../../../core/limits/upkeep.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { upkeep } from '../../../core/base/limits/upkeep.ts';
 import type { SignOfLife, ThreadData } from './watch-main-thread.ts';
 
 type Code = typeof import('./blocked-alarm.ts');

@@ -1,5 +1,5 @@
 import { type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
-import type { AlarmTwin, FiredAlarm } from '../../alerts/alarm-twin.ts';
+import type { AlarmTwin, FiredAlarm } from '../../alerts/send/alarm-twin.ts';
 
 /** It has no listener: in a thread that was blocked, timers run before the messages that have waited. */
 export function twinAt(port: MessagePort): AlarmTwin {

@@ -1,16 +1,16 @@
 // Sends `no-writes` from alarm-thread.ts, unless another broker answers. That one reports the outage.
 import { once } from 'node:events';
 import { type MessagePort, parentPort } from 'node:worker_threads';
-import { cached } from '../../../core/cached.ts';
-import { createDocuments } from '../../../core/control/documents.ts';
-import { unavailable } from '../../../core/errors.ts';
-import { upkeep } from '../../../core/limits/upkeep.ts';
-import { splitAddress } from '../../../core/units.ts';
-import { createRealClock } from '../../../streams/real-clock.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { createDocuments } from '../../../core/features/control/documents.ts';
+import { unavailable } from '../../../core/base/errors.ts';
+import { upkeep } from '../../../core/base/limits/upkeep.ts';
+import { splitAddress } from '../../../core/base/text/units.ts';
+import { createRealClock } from '../../../streams/time/real-clock.ts';
 import { type AlertDocuments, createAlertDocuments, openAlertStores } from '../../alerts/documents.ts';
-import { withExternalLabels } from '../../alerts/labelled-sender.ts';
-import { createSender } from '../../alerts/sender.ts';
-import { createUnrecordedAlarm, NO_WRITES } from '../../alerts/unrecorded-alarm.ts';
+import { withExternalLabels } from '../../alerts/send/labelled-sender.ts';
+import { createSender } from '../../alerts/send/sender.ts';
+import { createUnrecordedAlarm, NO_WRITES } from '../../alerts/send/unrecorded-alarm.ts';
 import { openTcp, type Prepared } from '../outgoing/open-socket.ts';
 import { twinAt } from './alarm-twin.ts';
 import { sendMessage } from './send-message.ts';

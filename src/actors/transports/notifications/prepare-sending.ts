@@ -1,6 +1,6 @@
 // Fetches in advance what a message would need from the disk: addresses, because a look-up reads /etc; the host's authorities; the code for mail.
 import { kindOf } from '../../../core/alerts/receivers/all.ts';
-import { parseUrl } from '../../../core/url.ts';
+import { parseUrl } from '../../../core/base/net/url.ts';
 import { systemAuthorities, versionOfSystemAuthorities } from '../outgoing/authorities.ts';
 import { addressesOf, type Prepared } from '../outgoing/open-socket.ts';
 import { blocksIn } from '../outgoing/trust.ts';

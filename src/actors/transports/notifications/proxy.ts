@@ -1,7 +1,7 @@
 // Chooses the proxy for a receiver, or for the provider of single sign-on: its field `proxy`, or the usual variables of the environment.
 import { BlockList, isIP } from 'node:net';
-import { NO_PROXY } from '../../../core/alerts/receiver.ts';
-import { toUrl } from '../../../core/url.ts';
+import { NO_PROXY } from '../../../core/alerts/receivers/parse-receiver.ts';
+import { toUrl } from '../../../core/base/net/url.ts';
 import { isLoopback } from '../loopback.ts';
 import { hostOf, portOf } from '../outgoing/url-parts.ts';
 import type { Receiver } from '../../../core/alerts/receivers/receiver.ts';

@@ -1,16 +1,16 @@
 // Sends messages about alerts over HTTP and SMTP.
 import { createHash, createHmac } from 'node:crypto';
 import { failureOf } from '../../../core/alerts/messages/answers.ts';
-import { withoutSecrets } from '../../../core/alerts/receiver.ts';
-import { bearerTokenOf } from '../../../core/alerts/receiver-fields.ts';
+import { withoutSecrets } from '../../../core/alerts/receivers/parse-receiver.ts';
+import { bearerTokenOf } from '../../../core/alerts/receivers/receiver-fields.ts';
 import { kindOf } from '../../../core/alerts/receivers/all.ts';
 import type { Answer, Digests, Payload } from '../../../core/alerts/receivers/kind.ts';
-import { describeError } from '../../../core/errors.ts';
-import { isProxyUrl } from '../../../core/http-url.ts';
-import { limits } from '../../../core/limits.ts';
-import { durationText } from '../../../core/units.ts';
-import { toUrl } from '../../../core/url.ts';
-import { NotSent } from '../../alerts/send-message.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import { isProxyUrl } from '../../../core/base/net/http-url.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { durationText } from '../../../core/base/text/units.ts';
+import { toUrl } from '../../../core/base/net/url.ts';
+import { NotSent } from '../../alerts/send/send-message.ts';
 import { beginningOf, type HttpOptions, type HttpRequest, httpRequest, HttpTimeout } from '../outgoing/http-client.ts';
 import type { Prepared, Route } from '../outgoing/open-socket.ts';
 import { encodedWord } from './encoded-word.ts';

@@ -3,7 +3,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
-import { readPemFile } from '../../stores/user-file.ts';
+import { readPemFile } from '../../base/stores/user-file.ts';
 
 /** Debian, Red Hat, SUSE; Alpine and macOS. */
 const BUNDLES = [

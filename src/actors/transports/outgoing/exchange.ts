@@ -2,8 +2,8 @@
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
-import { type Guesses, ResponseRepair } from '../../../core/sloppy-http.ts';
-import { http } from '../node-http.ts';
+import { type Guesses, ResponseRepair } from '../../../core/base/net/sloppy-http.ts';
+import { http } from '../http/node-http.ts';
 
 export interface Outgoing {
   readonly method: string;

@@ -4,10 +4,10 @@
 // Invariant: after a redirect to another origin, no password, token, header or client certificate is sent, unless `trustsHost` allows it.
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
-import { cached } from '../../../core/cached.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { toUrl } from '../../../core/url.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { toUrl } from '../../../core/base/net/url.ts';
 import { whenAborted } from '../../../streams/run-work.ts';
 import { decompress } from './decompress.ts';
 import { type Exchange, exchange, REDIRECTS } from './exchange.ts';

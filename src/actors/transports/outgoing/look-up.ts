@@ -4,8 +4,8 @@
 //       └─ it is slow ─▶ hosts file and DNS ─▶
 //              └─ they are slow ─▶ the system's recent answer
 import { setTimeout } from 'node:timers/promises';
-import { cached } from '../../../core/cached.ts';
-import { limits } from '../../../core/limits.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { limits } from '../../../core/base/limits.ts';
 import { whenAborted } from '../../../streams/run-work.ts';
 import { createNames, type Names, type NameSources } from '../probes/names.ts';
 

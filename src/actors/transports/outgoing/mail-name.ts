@@ -1,6 +1,6 @@
 // The name with which this host greets a mail server. Some relays refuse `localhost`, `[127.0.0.1]`, and any name without a dot.
 import { hostname } from 'node:os';
-import { parseUrl } from '../../../core/url.ts';
+import { parseUrl } from '../../../core/base/net/url.ts';
 
 /** @param domain is used if the name of this host has no dot. */
 export function mailName(domain = ''): string {

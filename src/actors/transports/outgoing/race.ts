@@ -1,7 +1,7 @@
 // Connects to a server that has several addresses, as in RFC 8305. Node's `autoSelectFamily` gives up each attempt after its head start, and
 // so fails for far servers.
 import { connect, type Socket } from 'node:net';
-import { limits } from '../../../core/limits.ts';
+import { limits } from '../../../core/base/limits.ts';
 import { whenAborted } from '../../../streams/run-work.ts';
 
 /** These errors are usual for IPv6 on a host without it, so the error of another address says more. */

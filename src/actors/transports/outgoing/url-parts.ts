@@ -1,6 +1,6 @@
 // The parts of a URL, as sockets and requests want them.
 import { unescape } from 'node:querystring';
-import { parseUrl, toUrl } from '../../../core/url.ts';
+import { parseUrl, toUrl } from '../../../core/base/net/url.ts';
 
 /** An IPv6 address has no brackets. */
 export const hostOf = ({ hostname }: URL): string => hostname.replace(/^\[|\]$/g, '');

@@ -1,8 +1,8 @@
 // Reads the body of a response up to a limit, and judges it. A body without a length may be a stream that never ends.
 import type { IncomingMessage } from 'node:http';
-import { type Expect, textProblem } from '../../../core/checks/expect.ts';
-import { limits } from '../../../core/limits.ts';
-import { sizeText } from '../../../core/units.ts';
+import { type Expect, textProblem } from '../../../core/features/checks/expect.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { sizeText } from '../../../core/base/text/units.ts';
 import { decompress } from '../outgoing/decompress.ts';
 import { pageEndOf, type PageState } from './page-end.ts';
 import { Down } from './reasons.ts';

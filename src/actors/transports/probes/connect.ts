@@ -5,7 +5,7 @@ import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { isIP, type Socket } from 'node:net';
 import { connect as connectTls, type DetailedPeerCertificate, type TLSSocket } from 'node:tls';
-import type { Endpoint } from '../../../core/checks/target.ts';
+import type { Endpoint } from '../../../core/features/checks/target.ts';
 import { race } from '../outgoing/race.ts';
 import type { Trust } from '../outgoing/trust.ts';
 import type { Names } from './names.ts';

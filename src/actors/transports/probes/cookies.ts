@@ -1,8 +1,8 @@
 // The cookies of one run. Logins and consent pages redirect in a circle until they get their cookie back.
 import type { IncomingHttpHeaders } from 'node:http';
 import type { CookieJar } from 'tough-cookie';
-import { limits } from '../../../core/limits.ts';
-import { HOST_LENGTH_MAX } from '../../../core/url.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { HOST_LENGTH_MAX } from '../../../core/base/net/url.ts';
 import { hostOf } from '../outgoing/url-parts.ts';
 
 export class Cookies {

@@ -1,10 +1,10 @@
 // One run of a DNS check. It is up if the answer has a record, one of them has the expected text, and none the forbidden one.
 import type { Resolver } from 'node:dns/promises';
-import { canonicalHost } from '../../../core/checks/addresses.ts';
-import { textProblem } from '../../../core/checks/expect.ts';
-import type { ProbeInput } from '../../../core/checks/probe.ts';
-import type { Target } from '../../../core/checks/target.ts';
-import { toUrl } from '../../../core/url.ts';
+import { canonicalHost } from '../../../core/features/checks/addresses.ts';
+import { textProblem } from '../../../core/features/checks/expect.ts';
+import type { ProbeInput } from '../../../core/features/checks/probe.ts';
+import type { Target } from '../../../core/features/checks/target.ts';
+import { toUrl } from '../../../core/base/net/url.ts';
 import { findAddresses, type Network } from './connect.ts';
 import { codeOf, Down } from './reasons.ts';
 import type { Run } from './run.ts';

@@ -1,9 +1,9 @@
 // One run of an HTTP or HTTPS check. Each request, also after a redirect, has its own connection.
-import { canonicalHost } from '../../../core/checks/addresses.ts';
-import { expectsStatus } from '../../../core/checks/expect.ts';
-import { type ProbeInput, statusReason } from '../../../core/checks/probe.ts';
-import { limits } from '../../../core/limits.ts';
-import { HOST_LENGTH_MAX, parseUrl, toUrl } from '../../../core/url.ts';
+import { canonicalHost } from '../../../core/features/checks/addresses.ts';
+import { expectsStatus } from '../../../core/features/checks/expect.ts';
+import { type ProbeInput, statusReason } from '../../../core/features/checks/probe.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { HOST_LENGTH_MAX, parseUrl, toUrl } from '../../../core/base/net/url.ts';
 import { exchange, REDIRECTS } from '../outgoing/exchange.ts';
 import { hostOf, lowerCaseNames, portOf, redirectOf, splitCredentials } from '../outgoing/url-parts.ts';
 import { judgeBody } from './body.ts';

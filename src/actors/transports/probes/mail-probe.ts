@@ -1,8 +1,8 @@
 // One run of a check of SMTP (RFC 3207), IMAP (RFC 9051) or POP3 (RFC 2595). It is up if the server greets, and has a valid certificate.
 // TLS begins after STARTTLS, or before the greeting (RFC 8314).
 import type { Socket } from 'node:net';
-import type { MailProtocol } from '../../../core/checks/target.ts';
-import { limits } from '../../../core/limits.ts';
+import type { MailProtocol } from '../../../core/features/checks/target.ts';
+import { limits } from '../../../core/base/limits.ts';
 import { mailName } from '../outgoing/mail-name.ts';
 import { openTls, type TlsSettings } from './connect.ts';
 import { Down } from './reasons.ts';

@@ -5,11 +5,11 @@
 //   2. Runs share no connection, TLS session, cookie or DNS answer.
 //   3. A reason has no part of a path, a header or a body (reasons.ts).
 import { setMaxListeners } from 'node:events';
-import { usableAddresses } from '../../../core/checks/addresses.ts';
-import type { Phase, Probe, ProbeInput } from '../../../core/checks/probe.ts';
-import { parseTarget } from '../../../core/checks/target.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { durationText } from '../../../core/units.ts';
+import { usableAddresses } from '../../../core/features/checks/addresses.ts';
+import type { Phase, Probe, ProbeInput } from '../../../core/features/checks/probe.ts';
+import { parseTarget } from '../../../core/features/checks/target.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { durationText } from '../../../core/base/text/units.ts';
 import { whenAborted } from '../../../streams/run-work.ts';
 import { trustOf } from '../outgoing/trust.ts';
 import { type Network, openTcp, openTls, type TlsSettings } from './connect.ts';

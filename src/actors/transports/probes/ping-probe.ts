@@ -2,8 +2,8 @@
 import { execFile } from 'node:child_process';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
 import { findAddresses, type Network } from './connect.ts';
 import { CannotRun, Down } from './reasons.ts';
 import type { Run } from './run.ts';

@@ -1,8 +1,8 @@
 // What the steps of one run share: its end, its sockets, the time of its phases, and the certificates that it has seen.
 import type { Socket } from 'node:net';
-import type { Phase } from '../../../core/checks/probe.ts';
-import { countedEnds, type Validity } from '../../../core/checks/renewal.ts';
-import type { Millis } from '../../../core/ids.ts';
+import type { Phase } from '../../../core/features/checks/probe.ts';
+import { countedEnds, type Validity } from '../../../core/features/checks/renewal.ts';
+import type { Millis } from '../../../core/base/ids.ts';
 import { whenAborted } from '../../../streams/run-work.ts';
 
 export class Run {

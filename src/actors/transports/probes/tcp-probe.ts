@@ -4,9 +4,9 @@
 // run listens for that greeting, and answers it. It sends nothing to any other server.
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
-import { limits } from '../../../core/limits.ts';
-import { ServerError } from '../../../core/services/mysql-packets.ts';
-import { MysqlClient } from '../../agent/services/readers/mysql-client.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { ServerError } from '../../../core/host/services/mysql-packets.ts';
+import { MysqlClient } from '../../agent/watch/services/readers/mysql-client.ts';
 import { Down } from './reasons.ts';
 import type { Run } from './run.ts';
 

@@ -2,10 +2,10 @@
 //
 //   | 0 (text) or 1 (binary) | length (varint) | message |
 import { ReplaySubject, Subject } from 'rxjs';
-import { unavailable } from '../../../core/errors.ts';
-import { type Frame, frameHead } from '../../../core/http3/frames.ts';
-import { BINARY_SUBPROTOCOL, POLICY_VIOLATION } from '../../dashboard/browser-messages.ts';
-import type { BrowserConnection } from '../../dashboard/browser-connection.ts';
+import { unavailable } from '../../../core/base/errors.ts';
+import { type Frame, frameHead } from '../../../core/base/net/http3/frames.ts';
+import { BINARY_SUBPROTOCOL, POLICY_VIOLATION } from '../../dashboard/live/browser-messages.ts';
+import type { BrowserConnection } from '../../dashboard/live/browser-connection.ts';
 import type { MessageStream } from './webtransport-session.ts';
 
 const TEXT = 0;

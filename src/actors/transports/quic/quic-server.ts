@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { createSocket, type Socket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
-import { limits } from '../../../core/limits.ts';
+import { limits } from '../../../core/base/limits.ts';
 import { createAddressTokens } from './address-tokens.ts';
 import type { Certificate } from './certificate.ts';
 import { QuicConnection } from './quic-connection.ts';

@@ -1,7 +1,7 @@
 // Loads quiche, the QUIC library: the native code of the package @matrixai/quic, which exists only for some platforms. The types describe the
 // parts of it that we use.
 import { createRequire } from 'node:module';
-import { describeError, VedetteError } from '../../../core/errors.ts';
+import { describeError, VedetteError } from '../../../core/base/errors.ts';
 
 export interface Peer {
   readonly host: string;

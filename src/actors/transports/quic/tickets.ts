@@ -1,10 +1,10 @@
 // Tickets for WebTransport sessions. Each is given out over HTTP, where access is checked, and opens one session within `ticketMs`.
 import { randomBytes } from 'node:crypto';
-import { VedetteError } from '../../../core/errors.ts';
-import type { Headers } from '../../../core/http3/qpack.ts';
-import { limits } from '../../../core/limits.ts';
-import { parseUrl } from '../../../core/url.ts';
-import type { Clock } from '../../../streams/clock.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import type { Headers } from '../../../core/base/net/http3/qpack.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { parseUrl } from '../../../core/base/net/url.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
 
 export interface Tickets<T> {
   /** @param holder data about the caller, which `redeem` returns. */

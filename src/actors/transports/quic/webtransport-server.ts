@@ -3,16 +3,16 @@
 // Browsers send neither cookies nor tokens with WebTransport. So a client first gets a ticket over HTTP, where access is checked, and opens the
 // session with it.
 import { type Observable, Subject } from 'rxjs';
-import { describeError, VedetteError } from '../../../core/errors.ts';
-import type { Headers } from '../../../core/http3/qpack.ts';
-import { limits } from '../../../core/limits.ts';
-import type { Clock } from '../../../streams/clock.ts';
-import { repeat } from '../../../streams/repeat.ts';
-import type { HttpRequest } from '../../api/http-route.ts';
-import { type Caller, checkRole, localCaller } from '../../api/caller.ts';
-import { POLICY_VIOLATION } from '../../dashboard/browser-messages.ts';
+import { describeError, VedetteError } from '../../../core/base/errors.ts';
+import type { Headers } from '../../../core/base/net/http3/qpack.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
+import type { HttpRequest } from '../../base/api/http-route.ts';
+import { type Caller, checkRole, localCaller } from '../../base/api/caller.ts';
+import { POLICY_VIOLATION } from '../../dashboard/live/browser-messages.ts';
 import { type Gate, isOriginOf, openGate } from '../access.ts';
-import type { BrowserConnection } from '../../dashboard/browser-connection.ts';
+import type { BrowserConnection } from '../../dashboard/live/browser-connection.ts';
 import { type Certificate, createCertificate } from './certificate.ts';
 import { createMessageConnection, type MessageConnection } from './message-connection.ts';
 import type { QuicConnection } from './quic-connection.ts';
@@ -20,7 +20,7 @@ import { type QuicServer, startQuicServer } from './quic-server.ts';
 import { loadQuiche } from './quiche.ts';
 import { createTickets, ticketIn } from './tickets.ts';
 import { serveSession } from './webtransport-session.ts';
-import type { Json } from '../../api/table/json.ts';
+import type { Json } from '../../base/api/table/json.ts';
 
 /** The data that a client needs to open a session, or the reason why there are no sessions. */
 export type WebTransportOffer = Json<'WebTransportOffer'>;

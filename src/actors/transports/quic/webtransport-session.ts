@@ -8,11 +8,11 @@
 // Invariants
 //   1. A connection has one session, and the session has one stream for messages. Further sessions and further streams for messages are refused.
 //   2. The client's data is buffered only up to the size limit of a frame. Invalid data ends the connection.
-import { describeError, VedetteError } from '../../../core/errors.ts';
-import { encodeFrame, FRAME, type Frame, FrameReader } from '../../../core/http3/frames.ts';
-import { decodeHeaders, encodeHeaders, type Headers } from '../../../core/http3/qpack.ts';
-import { readVarint, varint } from '../../../core/http3/varint.ts';
-import { limits } from '../../../core/limits.ts';
+import { describeError, VedetteError } from '../../../core/base/errors.ts';
+import { encodeFrame, FRAME, type Frame, FrameReader } from '../../../core/base/net/http3/frames.ts';
+import { decodeHeaders, encodeHeaders, type Headers } from '../../../core/base/net/http3/qpack.ts';
+import { readVarint, varint } from '../../../core/base/net/http3/varint.ts';
+import { limits } from '../../../core/base/limits.ts';
 import type { QuicConnection } from './quic-connection.ts';
 
 export interface SessionHandlers {

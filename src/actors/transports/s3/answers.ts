@@ -1,6 +1,6 @@
 // Reads the XML that S3 answers with: a page of a list, or an error.
-import { VedetteError } from '../../../core/errors.ts';
-import type { Millis } from '../../../core/ids.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
 
 export interface ListedObject {
   readonly key: string;

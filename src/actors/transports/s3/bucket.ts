@@ -3,12 +3,12 @@
 import { createHash } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import { AwsV4Signer } from 'aws4fetch';
-import { describeError, VedetteError } from '../../../core/errors.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { toUrl } from '../../../core/url.ts';
-import { backoffDelay } from '../../../streams/backoff.ts';
-import type { Clock } from '../../../streams/clock.ts';
+import { describeError, VedetteError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { toUrl } from '../../../core/base/net/url.ts';
+import { backoffDelay } from '../../../streams/time/backoff.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
 import type { Random } from '../../../streams/random.ts';
 import { httpRequest } from '../outgoing/http-client.ts';
 import { elementText, type ListedObject, parsePage } from './answers.ts';

@@ -2,20 +2,20 @@
 // megabytes. Logins are rare, and a cache could be old, so the provider's keys are never kept, and its addresses only for a moment.
 import { createHash } from 'node:crypto';
 import * as client from 'openid-client';
-import { cached } from '../../../core/cached.ts';
-import { describeError, VedetteError } from '../../../core/errors.ts';
-import { limits } from '../../../core/limits.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { describeError, VedetteError } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
 import {
   CLIENT_AUTHS,
   type ClientAuth,
   DISCOVERY_PATH,
   isProtected,
   type Provider,
-} from '../../../core/sign-on/provider.ts';
-import { claimAt, problemOf, refusal } from '../../../core/sign-on/roles.ts';
-import { sizeText } from '../../../core/units.ts';
-import { toUrl } from '../../../core/url.ts';
-import type { OpenId } from '../../sign-on/openid.ts';
+} from '../../../core/features/sign-on/provider.ts';
+import { claimAt, problemOf, refusal } from '../../../core/features/sign-on/roles.ts';
+import { sizeText } from '../../../core/base/text/units.ts';
+import { toUrl } from '../../../core/base/net/url.ts';
+import type { OpenId } from '../../dashboard/sign-on/openid.ts';
 import { proxyFor } from '../notifications/proxy.ts';
 import { httpRequest } from '../outgoing/http-client.ts';
 import { basicAuthorization } from '../outgoing/url-parts.ts';

@@ -4,16 +4,16 @@
 // 2. The browser never gets the login. So it cannot use it past the proxy, or after somebody else has logged in there.
 // 3. A valid token of the caller's own counts first, so an admin can still log in with one.
 import { BlockList, isIP } from 'node:net';
-import { cached } from '../../../core/cached.ts';
-import { describeError, invalidArgument } from '../../../core/errors.ts';
-import { limits } from '../../../core/limits.ts';
-import type { Clock } from '../../../streams/clock.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { describeError, invalidArgument } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
 import { withBudget } from '../../../streams/warning-budget.ts';
-import { bearerIn, tokenIn } from '../../access/token-header.ts';
-import { findToken, hasExpired, type Tokens } from '../../access/tokens.ts';
-import { SESSION_COOKIE } from '../../api/caller.ts';
-import type { Json } from '../../api/table/json.ts';
-import type { SignOnClient } from '../../sign-on/sign-on-client.ts';
+import { bearerIn, tokenIn } from '../../cluster/access/token-header.ts';
+import { findToken, hasExpired, type Tokens } from '../../cluster/access/tokens.ts';
+import { SESSION_COOKIE } from '../../base/api/caller.ts';
+import type { Json } from '../../base/api/table/json.ts';
+import type { SignOnClient } from '../../dashboard/sign-on/sign-on-client.ts';
 import type { Call, Gate } from '../access.ts';
 
 export interface LoginProxy {

@@ -1,9 +1,9 @@
 // Finds the files that the words of a command name: single files, and those in a folder and below it.
 import { readdirSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { isStandardInput } from '../../actors/stores/user-file.ts';
-import { describeError, invalidArgument } from '../../core/errors.ts';
-import { countText } from '../../core/units.ts';
+import { isStandardInput } from '../../../actors/base/stores/user-file.ts';
+import { describeError, invalidArgument } from '../../../core/base/errors.ts';
+import { countText } from '../../../core/base/text/units.ts';
 
 export interface FileSearch {
   /** The endings of the files to take from a folder, such as `.yml`. */

@@ -1,9 +1,9 @@
 // Reads files by the paths that they have in a container. Configurations name each other by those paths, but the files are elsewhere.
 import { existsSync, readdirSync } from 'node:fs';
 import { isAbsolute, join, relative, resolve } from 'node:path';
-import type { ConfigFiles } from '../../actors/agent/scrape/config-ports.ts';
-import { invalidArgument } from '../../core/errors.ts';
-import type { Flag, Values } from './flags.ts';
+import type { ConfigFiles } from '../../../actors/agent/watch/scrape/config-ports.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import type { Flag, Values } from '../flags.ts';
 
 export interface Mount {
   /** The path of a file or a folder in the container. */

@@ -1,13 +1,13 @@
 // Reads YAML or JSON files that have an entry for each name, such as those of dashboards and checks.
-import { checkFields } from '../../core/alerts/fields.ts';
-import { contentOf, type DocumentKind, parseDocument } from '../../core/control/document-kind.ts';
-import { describeError, invalidArgument, VedetteError } from '../../core/errors.ts';
-import { isObject } from '../../core/is-object.ts';
-import { finish } from '../../core/work.ts';
-import { type Path, readDocuments, type YamlDocument } from '../../actors/stores/yaml-documents.ts';
+import { checkFields } from '../../../core/base/fields.ts';
+import { contentOf, type DocumentKind, parseDocument } from '../../../core/features/control/document-kind.ts';
+import { describeError, invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { isObject } from '../../../core/base/is-object.ts';
+import { finish } from '../../../core/base/work.ts';
+import { type Path, readDocuments, type YamlDocument } from '../../../actors/base/stores/yaml-documents.ts';
 import { findFiles } from './find-files.ts';
 import { skipWarning } from './neighbours.ts';
-import { hint } from './process.ts';
+import { hint } from '../process/process.ts';
 import { readTextFile } from './read-file.ts';
 
 export type WrittenEntry = readonly [path: Path, name: string, written: unknown];

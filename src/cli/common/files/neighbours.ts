@@ -1,6 +1,6 @@
 // Recognizes the files that people keep beside those of a command. Only known ones are skipped, so a misspelt section is still a mistake.
-import { invalidArgument } from '../../core/errors.ts';
-import { isObject } from '../../core/is-object.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { isObject } from '../../../core/base/is-object.ts';
 
 /** A document is of a kind if it has all these keys. */
 const FOREIGN: readonly (readonly [keys: readonly string[], what: string])[] = [

@@ -1,7 +1,7 @@
 // Every command reads a user's text files here, so that a byte order mark, CRLF or UTF-16 makes no difference.
-import { readUserFile } from '../../actors/stores/user-file.ts';
-import type { DecodeOptions } from '../../core/decode-text.ts';
-import { describeError, invalidArgument } from '../../core/errors.ts';
+import { readUserFile } from '../../../actors/base/stores/user-file.ts';
+import type { DecodeOptions } from '../../../core/base/text/decode-text.ts';
+import { describeError, invalidArgument } from '../../../core/base/errors.ts';
 
 /**
  * @param path `-` is standard input.

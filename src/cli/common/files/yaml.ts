@@ -1,8 +1,8 @@
 // Reads configuration files.
 import { createRequire } from 'node:module';
 import type * as Yaml from 'yaml';
-import { findJsonComment, findMistake, type IsTyped, keepTexts, mistakeOf } from '../../actors/stores/yaml-rules.ts';
-import { describeError, invalidArgument } from '../../core/errors.ts';
+import { findJsonComment, findMistake, type IsTyped, keepTexts, mistakeOf } from '../../../actors/base/stores/yaml-rules.ts';
+import { describeError, invalidArgument } from '../../../core/base/errors.ts';
 
 /** A line as `vedette install` writes it: a name, and a word or a string in quotes. */
 const SIMPLE_LINE = /^([\w-]+): (?:([\w./-]+)|"([^"\\]*)")$/;

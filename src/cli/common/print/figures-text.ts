@@ -1,5 +1,5 @@
 // Formats values for the terminal: short numbers with units, sparklines and bars.
-import { percentFigure, significant, sizeText } from '../../core/rounding.ts';
+import { percentFigure, significant, sizeText } from '../../../core/base/text/rounding.ts';
 import { printable } from './printable.ts';
 
 /** The smallest value for each SI prefix. `k` begins at 10,000, so that 1234 is shown in full. */

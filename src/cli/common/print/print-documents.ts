@@ -1,11 +1,11 @@
 // Prints documents of any kind, and the warnings about them.
 import { Document, visit } from 'yaml';
-import { warningsAbout } from '../../actors/provisioning/stored-documents.ts';
-import type { Fields } from '../../core/control/document-kind.ts';
-import { print } from '../alerts/output.ts';
-import type { Values } from './flags.ts';
+import { warningsAbout } from '../../../actors/features/provisioning/stored-documents.ts';
+import type { Fields } from '../../../core/features/control/document-kind.ts';
+import { print } from './output.ts';
+import type { Values } from '../flags.ts';
 import { jsonLine, printableLines } from './printable.ts';
-import { hint } from './process.ts';
+import { hint } from '../process/process.ts';
 
 /** An export may be kept as the only copy, so it is never made from an old list. */
 export const NOT_EXPORTED = 'nothing is exported';

@@ -1,9 +1,9 @@
 // Keeps control characters out of what commands print. `guardOutput` covers every write. Text that must stay on its line, or whose width
 // counts, needs `printable` as well.
 import { randomInt } from 'node:crypto';
-import { printableLines } from '../../core/printable.ts';
+import { printableLines } from '../../../core/base/text/printable.ts';
 
-export { printable, printableLines, printableValue } from '../../core/printable.ts';
+export { printable, printableLines, printableValue } from '../../../core/base/text/printable.ts';
 
 const ESCAPE = '\x1b';
 /** Begins the program's own escape sequences until they are written. Users' text cannot imitate it, because it is random. */

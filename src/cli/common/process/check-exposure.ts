@@ -1,9 +1,9 @@
 // Checks that a process that can be reached from other hosts uses certificates, or has the flag --insecure.
 import { isIP } from 'node:net';
-import { isLoopback } from '../../actors/transports/loopback.ts';
-import { splitAddress } from '../../core/units.ts';
-import { VedetteError } from '../../core/errors.ts';
-import type { Flag, Values } from './flags.ts';
+import { isLoopback } from '../../../actors/transports/loopback.ts';
+import { splitAddress } from '../../../core/base/text/units.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import type { Flag, Values } from '../flags.ts';
 
 export const insecureFlag: Flag = {
   help: 'allow connections from other hosts without certificates',

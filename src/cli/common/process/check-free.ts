@@ -1,7 +1,7 @@
 // Checks that an address is free, before anything is written.
 import { createServer } from 'node:net';
-import { splitAddress } from '../../core/units.ts';
-import { VedetteError } from '../../core/errors.ts';
+import { splitAddress } from '../../../core/base/text/units.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
 
 /** @throws VedetteError FAILED_PRECONDITION if this process cannot listen on the address. The message names the flag. */
 export function checkFree(address: string, flag: string): Promise<void> {

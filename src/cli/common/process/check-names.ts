@@ -1,9 +1,9 @@
 // Checks that the certificate of a process names the addresses at which others connect to it.
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { type Certificates, isOwnCertificate } from '../../actors/transports/certificates.ts';
-import { VedetteError } from '../../core/errors.ts';
-import { splitAddress } from '../../core/units.ts';
+import { type Certificates, isOwnCertificate } from '../../../actors/transports/certificates.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import { splitAddress } from '../../../core/base/text/units.ts';
 import { warn } from './log.ts';
 
 const ANY_ADDRESS = new Set(['0.0.0.0', '::']);

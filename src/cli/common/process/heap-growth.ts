@@ -11,9 +11,9 @@
 // under load. Such a heap gets more room.
 import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
-import { trimMemory } from '../../actors/stores/native-functions.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { repeat } from '../../streams/repeat.ts';
+import { trimMemory } from '../../../actors/base/stores/native-functions.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
 
 const PERCENT_MIN = 40;
 /** An idle broker then has a full collection every few minutes. V8 allows 8 MB in any case. */

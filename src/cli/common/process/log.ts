@@ -5,11 +5,11 @@
 //
 // A message that was logged within the last minute is not repeated, but counted. After a warning, a message at the info level is
 // logged again, because it may say that the problem is over.
-import { invalidArgument } from '../../core/errors.ts';
-import { hideSecrets } from '../../core/secrets.ts';
-import { countText } from '../../core/units.ts';
-import type { Flag } from './flags.ts';
-import { jsonLine, printableLines } from './printable.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { hideSecrets } from '../../../core/base/net/secrets.ts';
+import { countText } from '../../../core/base/text/units.ts';
+import type { Flag } from '../flags.ts';
+import { jsonLine, printableLines } from '../print/printable.ts';
 
 type Level = 'info' | 'warn' | 'error';
 

@@ -2,14 +2,14 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
-import type { ProcessFigures } from '../../actors/api/metrics-text.ts';
-import { errorText } from '../../actors/stores/error-text.ts';
-import { packageRoot } from '../../actors/stores/package-root.ts';
-import { describeFileError, fileProblem, VedetteError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { timerDelays } from '../../streams/real-clock.ts';
+import type { ProcessFigures } from '../../../actors/base/api/metrics-text.ts';
+import { errorText } from '../../../actors/base/stores/error-text.ts';
+import { packageRoot } from '../../../actors/base/stores/package-root.ts';
+import { describeFileError, fileProblem, VedetteError } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { timerDelays } from '../../../streams/time/real-clock.ts';
 import { isLogging, logLine, warn } from './log.ts';
-import { guardOutput, printableLines } from './printable.ts';
+import { guardOutput, printableLines } from '../print/printable.ts';
 
 export function randomName(bytes = 8): string {
   return randomBytes(bytes).toString('hex');

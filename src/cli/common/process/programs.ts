@@ -4,8 +4,8 @@ import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { constants } from 'node:os';
 import { fileURLToPath } from 'node:url';
-import { packageRoot } from '../../actors/stores/package-root.ts';
-import { VedetteError } from '../../core/errors.ts';
+import { packageRoot } from '../../../actors/base/stores/package-root.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
 
 export const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 

@@ -4,7 +4,7 @@
 // Node.js cannot send to systemd's socket. A shell does it for each line that it reads, because starting a program would pause a large process.
 import { spawn } from 'node:child_process';
 import type { Writable } from 'node:stream';
-import { limits } from '../../core/limits.ts';
+import { limits } from '../../../core/base/limits.ts';
 
 const { hangMs } = limits.upkeep;
 

@@ -1,12 +1,12 @@
 // `vedette audit`: lists the changes and logins.
-import { findBrokers } from '../common/ask-brokers.ts';
-import { brokersFlag } from '../cluster/ask-cluster.ts';
-import { credentialFlags } from '../common/connect.ts';
-import type { Command } from '../common/flags.ts';
-import { jsonLine } from '../common/printable.ts';
-import { hint } from '../common/process.ts';
-import { cell, table } from '../common/table.ts';
-import { SUMMARIES } from '../summaries.ts';
+import { findBrokers } from '../../common/ask-brokers.ts';
+import { brokersFlag } from '../../common/ask-cluster.ts';
+import { credentialFlags } from '../../common/connect.ts';
+import type { Command } from '../../common/flags.ts';
+import { jsonLine } from '../../common/print/printable.ts';
+import { hint } from '../../common/process/process.ts';
+import { cell, table } from '../../common/print/table.ts';
+import { SUMMARIES } from '../../summaries.ts';
 
 export const auditCommand: Command = {
   name: 'audit',

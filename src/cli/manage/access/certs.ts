@@ -3,12 +3,12 @@ import { createPrivateKey } from 'node:crypto';
 import { chmodSync, existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
-import { readPemFile } from '../../actors/stores/user-file.ts';
-import { describeError, invalidArgument, VedetteError } from '../../core/errors.ts';
-import type { Command, Values } from '../common/flags.ts';
-import { isOwnCertificate, parseCertificate } from '../../actors/transports/certificates.ts';
-import type { Authority } from '../../actors/transports/sign-certificates.ts';
-import { SUMMARIES } from '../summaries.ts';
+import { readPemFile } from '../../../actors/base/stores/user-file.ts';
+import { describeError, invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import type { Command, Values } from '../../common/flags.ts';
+import { isOwnCertificate, parseCertificate } from '../../../actors/transports/certificates.ts';
+import type { Authority } from '../../../actors/transports/sign-certificates.ts';
+import { SUMMARIES } from '../../summaries.ts';
 
 export const certsCommand: Command = {
   name: 'certs',
@@ -59,7 +59,7 @@ and start it with --certs and the name of that directory. Keep ca.key in a safe 
 /** Creates the certificates in a directory, or renews them with further hosts. */
 export async function createCertificates(directory: string, hosts: readonly string[], isNewAuthority: boolean) {
   // Loaded on demand, because it takes a while and most commands do not need it.
-  const { createAuthority, hostsOf, openAuthority } = await import('../../actors/transports/sign-certificates.ts');
+  const { createAuthority, hostsOf, openAuthority } = await import('../../../actors/transports/sign-certificates.ts');
   const file = (name: string) => join(directory, name);
   const write = (name: string, text: string) => writeFileSync(file(name), text, { mode: 0o644 });
   const hasAuthority = existsSync(file('ca.key')) && !isNewAuthority;

@@ -2,16 +2,16 @@
 // brokers, still see the certificate of the cluster's own authority.
 import { isIP } from 'node:net';
 import type { SecureContext } from 'node:tls';
-import { keepRenewed } from '../../actors/dashboard/renewal.ts';
-import { openCertificateStore } from '../../actors/transports/acme/certificate-store.ts';
-import { startChallengeServer } from '../../actors/transports/acme/challenge-server.ts';
-import { describeError, invalidArgument } from '../../core/errors.ts';
-import type { CertificateReport } from '../../core/upkeep/reports.ts';
-import { parseAddress, splitAddress } from '../../core/units.ts';
-import { parseUrl, toUrl } from '../../core/url.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { Flags, Values } from '../common/flags.ts';
-import { say, warn } from '../common/log.ts';
+import { keepRenewed } from '../../../actors/dashboard/renewal.ts';
+import { openCertificateStore } from '../../../actors/transports/acme/certificate-store.ts';
+import { startChallengeServer } from '../../../actors/transports/acme/challenge-server.ts';
+import { describeError, invalidArgument } from '../../../core/base/errors.ts';
+import type { CertificateReport } from '../../../core/features/upkeep/reports.ts';
+import { parseAddress, splitAddress } from '../../../core/base/text/units.ts';
+import { parseUrl, toUrl } from '../../../core/base/net/url.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { Flags, Values } from '../../common/flags.ts';
+import { say, warn } from '../../common/process/log.ts';
 
 /** A dashboard that listens on IPv6 may have no other address. `[::]` takes IPv4, too. */
 export const challengeAddress = (listen = ''): string => (listen.startsWith('[') ? '[::]:80' : '0.0.0.0:80');

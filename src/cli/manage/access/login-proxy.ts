@@ -1,7 +1,7 @@
 // The flags with which a dashboard trusts the headers of a proxy.
-import { type LoginProxy, parseNetworks } from '../../actors/transports/sign-on/proxy-gate.ts';
-import { invalidArgument } from '../../core/errors.ts';
-import type { Flags, Values } from '../common/flags.ts';
+import { type LoginProxy, parseNetworks } from '../../../actors/transports/sign-on/proxy-gate.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import type { Flags, Values } from '../../common/flags.ts';
 
 export const loginProxyFlags: Flags = {
   'login-proxy': {

@@ -1,17 +1,17 @@
 // `vedette sign-on`: shows and changes how people log in without a token.
-import type { Json } from '../../actors/api/table/json.ts';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { rolesIn } from '../../core/sign-on/roles.ts';
-import { countText } from '../../core/units.ts';
-import { brokersFlag } from '../cluster/ask-cluster.ts';
-import { runAction } from '../common/actions.ts';
-import { findBrokers } from '../common/ask-brokers.ts';
-import { credentialFlags } from '../common/connect.ts';
-import type { Command, Flags, Values } from '../common/flags.ts';
-import { jsonLine, printable } from '../common/printable.ts';
-import { hint } from '../common/process.ts';
-import { readTextFile } from '../common/read-file.ts';
-import { SUMMARIES } from '../summaries.ts';
+import type { Json } from '../../../actors/base/api/table/json.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { rolesIn } from '../../../core/features/sign-on/roles.ts';
+import { countText } from '../../../core/base/text/units.ts';
+import { brokersFlag } from '../../common/ask-cluster.ts';
+import { runAction } from '../../common/actions.ts';
+import { findBrokers } from '../../common/ask-brokers.ts';
+import { credentialFlags } from '../../common/connect.ts';
+import type { Command, Flags, Values } from '../../common/flags.ts';
+import { jsonLine, printable } from '../../common/print/printable.ts';
+import { hint } from '../../common/process/process.ts';
+import { readTextFile } from '../../common/files/read-file.ts';
+import { SUMMARIES } from '../../summaries.ts';
 
 type Way = 'provider' | 'proxy';
 type Settings = Json<'Provider' | 'ProxyLogin'>;

@@ -1,17 +1,17 @@
 // `vedette tokens`: creates, lists and revokes the tokens that identify people, agents and programs.
-import { hasExpired, idIn } from '../../actors/access/tokens.ts';
-import { didYouMean } from '../../core/did-you-mean.ts';
-import { invalidArgument } from '../../core/errors.ts';
-import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
-import { brokersFlag } from '../cluster/ask-cluster.ts';
-import { credentialFlags } from '../common/connect.ts';
-import type { Command, Values } from '../common/flags.ts';
-import { jsonLine } from '../common/printable.ts';
-import { hostLabels } from '../common/host-labels.ts';
-import { hint } from '../common/process.ts';
-import { cell, table } from '../common/table.ts';
-import type { Json } from '../../actors/api/table/json.ts';
-import { SUMMARIES } from '../summaries.ts';
+import { hasExpired, idIn } from '../../../actors/cluster/access/tokens.ts';
+import { didYouMean } from '../../../core/base/text/did-you-mean.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { type AskBrokers, findBrokers } from '../../common/ask-brokers.ts';
+import { brokersFlag } from '../../common/ask-cluster.ts';
+import { credentialFlags } from '../../common/connect.ts';
+import type { Command, Values } from '../../common/flags.ts';
+import { jsonLine } from '../../common/print/printable.ts';
+import { hostLabels } from '../../run/agent/host-labels.ts';
+import { hint } from '../../common/process/process.ts';
+import { cell, table } from '../../common/print/table.ts';
+import type { Json } from '../../../actors/base/api/table/json.ts';
+import { SUMMARIES } from '../../summaries.ts';
 
 type Action = (ask: AskBrokers, values: Values, id: string | undefined) => Promise<object>;
 

@@ -1,16 +1,16 @@
 // `vedette alerts list`, `acknowledge`, `unacknowledge` and `end`.
 import { userInfo } from 'node:os';
-import type { Json } from '../../actors/api/table/json.ts';
-import { JOB_SILENT_METRIC } from '../../core/alerts/built-in.ts';
-import { linkMark } from '../../core/alerts/link-mark.ts';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
-import type { Values } from '../common/flags.ts';
-import type { Style } from '../common/paint.ts';
-import { jsonLine, printable } from '../common/printable.ts';
-import { hint } from '../common/process.ts';
-import { cell, table } from '../common/table.ts';
-import { print, timeText } from './output.ts';
+import type { Json } from '../../../actors/base/api/table/json.ts';
+import { JOB_SILENT_METRIC } from '../../../core/alerts/rules/built-in.ts';
+import { linkMark } from '../../../core/alerts/messages/link-mark.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { type AskBrokers, findBrokers } from '../../common/ask-brokers.ts';
+import type { Values } from '../../common/flags.ts';
+import type { Style } from '../../common/print/paint.ts';
+import { jsonLine, printable } from '../../common/print/printable.ts';
+import { hint } from '../../common/process/process.ts';
+import { cell, table } from '../../common/print/table.ts';
+import { print, timeText } from '../../common/print/output.ts';
 
 const STYLES: Readonly<Record<string, Style>> = { firing: 'red', pending: 'yellow', recovering: 'yellow' };
 

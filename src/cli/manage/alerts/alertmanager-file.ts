@@ -1,15 +1,15 @@
 // Reads an alertmanager.yml with the files that it names.
 import { basename, dirname, join, resolve } from 'node:path';
-import type { Json } from '../../core/alerts/alertmanager/fields.ts';
+import type { Json } from '../../../core/alerts/alertmanager/fields.ts';
 import {
   type AlertmanagerFile,
   type FilePorts,
   readAlertmanagerFile,
-} from '../../core/alerts/alertmanager/read-file.ts';
-import { limits } from '../../core/limits.ts';
-import { wildcardPattern } from '../../core/scrape-targets/wildcards.ts';
-import { type Mount, mountedNames, realPath } from '../common/mounts.ts';
-import { readTextFile } from '../common/read-file.ts';
+} from '../../../core/alerts/alertmanager/read-file.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { wildcardPattern } from '../../../core/host/scrape-targets/wildcards.ts';
+import { type Mount, mountedNames, realPath } from '../../common/files/mounts.ts';
+import { readTextFile } from '../../common/files/read-file.ts';
 
 /** Go takes a zone that it does not know for UTC, too. @param timeZone by default that of this process. */
 export function knownZone(timeZone?: string): string {

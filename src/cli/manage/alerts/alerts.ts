@@ -1,20 +1,20 @@
 // `vedette alerts`: lists alerts, checks and tests rules, manages silences, and sends a test message.
-import { describeError } from '../../core/errors.ts';
-import { brokersFlag } from '../cluster/ask-cluster.ts';
-import { runAction } from '../common/actions.ts';
-import { credentialFlags } from '../common/connect.ts';
-import type { Command, Values } from '../common/flags.ts';
-import { hint } from '../common/process.ts';
-import { findBrokers } from '../common/ask-brokers.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import { brokersFlag } from '../../common/ask-cluster.ts';
+import { runAction } from '../../common/actions.ts';
+import { credentialFlags } from '../../common/connect.ts';
+import type { Command, Values } from '../../common/flags.ts';
+import { hint } from '../../common/process/process.ts';
+import { findBrokers } from '../../common/ask-brokers.ts';
 import { acknowledge, end, list, unacknowledge } from './active.ts';
 import { inhibitions, uninhibit } from './inhibitions.ts';
 import { drill, drillFlags } from './drill.ts';
 import { explain } from './explain.ts';
 import { receivers as listReceivers } from './on-call.ts';
-import { print } from './output.ts';
+import { print } from '../../common/print/output.ts';
 import { apply, check, deleteRule, exportAll, printRules, test } from './rules.ts';
 import { silence, silenceFlags, silences, unsilence } from './silences.ts';
-import { SUMMARIES } from '../summaries.ts';
+import { SUMMARIES } from '../../summaries.ts';
 
 const ACTIONS = {
   list,

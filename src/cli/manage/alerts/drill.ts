@@ -1,15 +1,15 @@
 // `vedette alerts drill`.
-import { drillText } from '../../core/alerts/on-call/drill-text.ts';
-import { wallText } from '../../core/alerts/on-call/wall-clock.ts';
-import { invalidArgument } from '../../core/errors.ts';
-import { labelsFrom } from '../../core/names.ts';
-import { findBrokers } from '../common/ask-brokers.ts';
-import type { Flags, Values } from '../common/flags.ts';
-import { jsonLine, printable } from '../common/printable.ts';
-import { hint } from '../common/process.ts';
-import { cell, table } from '../common/table.ts';
-import { timeOf } from '../common/time-range.ts';
-import { print } from './output.ts';
+import { drillText } from '../../../core/alerts/on-call/drill-text.ts';
+import { wallText } from '../../../core/alerts/on-call/wall-clock.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { labelsFrom } from '../../../core/data/model/names.ts';
+import { findBrokers } from '../../common/ask-brokers.ts';
+import type { Flags, Values } from '../../common/flags.ts';
+import { jsonLine, printable } from '../../common/print/printable.ts';
+import { hint } from '../../common/process/process.ts';
+import { cell, table } from '../../common/print/table.ts';
+import { timeOf } from '../../common/time-range.ts';
+import { print } from '../../common/print/output.ts';
 
 export const drillFlags: Flags = {
   rule: {

@@ -1,12 +1,12 @@
 // `vedette alerts explain`: says for each receiver what was sent of an alert, or why not.
-import { linkMark } from '../../core/alerts/link-mark.ts';
-import { invalidArgument } from '../../core/errors.ts';
-import { findBrokers } from '../common/ask-brokers.ts';
-import type { Values } from '../common/flags.ts';
-import { jsonLine, printable } from '../common/printable.ts';
-import { hint } from '../common/process.ts';
-import { cell, table } from '../common/table.ts';
-import { print, timeText } from './output.ts';
+import { linkMark } from '../../../core/alerts/messages/link-mark.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { findBrokers } from '../../common/ask-brokers.ts';
+import type { Values } from '../../common/flags.ts';
+import { jsonLine, printable } from '../../common/print/printable.ts';
+import { hint } from '../../common/process/process.ts';
+import { cell, table } from '../../common/print/table.ts';
+import { print, timeText } from '../../common/print/output.ts';
 
 export async function explain(values: Values, [word, extra]: readonly string[]): Promise<number> {
   if (word === undefined || extra !== undefined)

@@ -1,19 +1,19 @@
 // `vedette alerts follow`: keeps the rules of the PrometheusRules in some namespaces stored. It is no part of the agent, so that an
 // agent's token never writes rules.
-import { followCluster } from '../../actors/provisioning/follow-cluster.ts';
-import { fetchPage } from '../../actors/transports/fetch-page.ts';
-import { createMonitorClients } from '../../actors/transports/grpc/grpc-client.ts';
-import { nodeConfigFiles } from '../../actors/transports/scrape-world.ts';
-import { invalidArgument } from '../../core/errors.ts';
-import { FOLLOWER_HOST } from '../../core/kubernetes/rule-source.ts';
-import { joinProblems } from '../../core/scrape-targets/problem-lines.ts';
-import { parseAddresses, parseDuration } from '../../core/units.ts';
-import { createRealClock } from '../../streams/real-clock.ts';
-import { findBrokers } from '../common/ask-brokers.ts';
-import { adminCredentialsOf } from '../common/connect.ts';
-import type { Values } from '../common/flags.ts';
-import { say, warn } from '../common/log.ts';
-import { randomName, stopSignal } from '../common/process.ts';
+import { followCluster } from '../../../actors/features/provisioning/follow-cluster.ts';
+import { fetchPage } from '../../../actors/transports/fetch-page.ts';
+import { createMonitorClients } from '../../../actors/transports/grpc/grpc-client.ts';
+import { nodeConfigFiles } from '../../../actors/transports/scrape-world.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { FOLLOWER_HOST } from '../../../core/host/kubernetes/rule-source.ts';
+import { joinProblems } from '../../../core/host/scrape-targets/problem-lines.ts';
+import { parseAddresses, parseDuration } from '../../../core/base/text/units.ts';
+import { createRealClock } from '../../../streams/time/real-clock.ts';
+import { findBrokers } from '../../common/ask-brokers.ts';
+import { adminCredentialsOf } from '../../common/connect.ts';
+import type { Values } from '../../common/flags.ts';
+import { say, warn } from '../../common/process/log.ts';
+import { randomName, stopSignal } from '../../common/process/process.ts';
 
 /** Returns a function that shows these problems on Targets, until this process falls silent. */
 function createReporter(values: Values): (problems: readonly string[]) => Promise<void> {

@@ -1,13 +1,13 @@
 // The actions of `vedette alerts` that list and delete inhibitions. `apply` stores them.
-import type { Json } from '../../actors/api/table/json.ts';
-import { inhibitionKind } from '../../core/alerts/inhibitions/inhibition.ts';
-import { invalidArgument } from '../../core/errors.ts';
-import { findBrokers } from '../common/ask-brokers.ts';
-import { printList } from '../common/document-actions.ts';
-import type { Values } from '../common/flags.ts';
-import { jsonLine } from '../common/printable.ts';
-import { cell, table } from '../common/table.ts';
-import { print } from './output.ts';
+import type { Json } from '../../../actors/base/api/table/json.ts';
+import { inhibitionKind } from '../../../core/alerts/inhibitions/inhibition.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { findBrokers } from '../../common/ask-brokers.ts';
+import { printList } from '../../common/document-actions.ts';
+import type { Values } from '../../common/flags.ts';
+import { jsonLine } from '../../common/print/printable.ts';
+import { cell, table } from '../../common/print/table.ts';
+import { print } from '../../common/print/output.ts';
 
 export const inhibitions = (values: Values): Promise<number> =>
   printList<Json<'Inhibition'>>(values, inhibitionKind, (all) => {

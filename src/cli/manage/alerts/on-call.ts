@@ -1,20 +1,20 @@
 // `vedette alerts receivers`, and what `check` and `apply` say about hours and rotations.
-import type { Json } from '../../actors/api/table/json.ts';
-import type { RuleFile } from '../../actors/provisioning/rule-file.ts';
-import { receiverKind, ruleKind } from '../../core/alerts/kinds.ts';
-import { dutyText, hoursText, rotationText } from '../../core/alerts/on-call/duty-text.ts';
-import { wallText } from '../../core/alerts/on-call/wall-clock.ts';
-import { dependsOnOthers, onCallWarnings, refuseCycle } from '../../core/alerts/on-call/warnings.ts';
-import { kindOf } from '../../core/alerts/receivers/all.ts';
-import { describeError } from '../../core/errors.ts';
-import type { AskBrokers } from '../common/ask-brokers.ts';
-import { printList } from '../common/document-actions.ts';
-import type { Values } from '../common/flags.ts';
-import { checkWritten } from '../common/named-entries.ts';
-import { warnAbout } from '../common/print-documents.ts';
-import { cell, table } from '../common/table.ts';
+import type { Json } from '../../../actors/base/api/table/json.ts';
+import type { RuleFile } from '../../../actors/features/provisioning/rule-file.ts';
+import { receiverKind, ruleKind } from '../../../core/alerts/kinds.ts';
+import { dutyText, hoursText, rotationText } from '../../../core/alerts/on-call/duty-text.ts';
+import { wallText } from '../../../core/alerts/on-call/wall-clock.ts';
+import { dependsOnOthers, onCallWarnings, refuseCycle } from '../../../core/alerts/on-call/warnings.ts';
+import { kindOf } from '../../../core/alerts/receivers/all.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import type { AskBrokers } from '../../common/ask-brokers.ts';
+import { printList } from '../../common/document-actions.ts';
+import type { Values } from '../../common/flags.ts';
+import { checkWritten } from '../../common/files/named-entries.ts';
+import { warnAbout } from '../../common/print/print-documents.ts';
+import { cell, table } from '../../common/print/table.ts';
 import { localZone } from './drill.ts';
-import { print } from './output.ts';
+import { print } from '../../common/print/output.ts';
 
 type Receiver = Json<'Receiver'>;
 

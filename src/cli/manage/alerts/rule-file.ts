@@ -7,30 +7,30 @@
 //
 // A document of the file may also be a rule file of Prometheus (provisioning/prometheus-rules.ts), a PrometheusRule or List of Kubernetes, or an
 // alertmanager.yml (alertmanager-file.ts).
-import { fromPrometheus, itemsOf, type Reporter } from '../../actors/provisioning/prometheus-rules.ts';
-import { KINDS, type Section, type RuleFile, emptyRuleFile } from '../../actors/provisioning/rule-file.ts';
-import { type Path, readDocuments, type YamlDocument } from '../../actors/stores/yaml-documents.ts';
-import { inhibitionName } from '../../core/alerts/alertmanager/inhibit-rules.ts';
-import { isAlertmanagerFile } from '../../core/alerts/alertmanager/read-file.ts';
-import { routeTreeKind, TREE_NAME } from '../../core/alerts/alertmanager/route-tree.ts';
-import { BUILT_IN_METRICS } from '../../core/alerts/built-in.ts';
-import { inhibitionKind } from '../../core/alerts/inhibitions/inhibition.ts';
-import { receiverKind, ruleKind } from '../../core/alerts/kinds.ts';
-import { warningsAboutReceiver } from '../../core/alerts/receiver-fields.ts';
-import type { RuleJson } from '../../core/alerts/rule.ts';
-import { formWarnings } from '../../core/alerts/selection-warnings.ts';
-import { withBuiltIn } from '../../core/alerts/stored-rule.ts';
-import { receiverWarnings, ruleWarnings } from '../../core/alerts/warnings.ts';
-import { contentOf } from '../../core/control/document-kind.ts';
-import { didYouMean } from '../../core/did-you-mean.ts';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { hostMetrics } from '../../core/host-metrics.ts';
-import { isObject } from '../../core/is-object.ts';
-import { limits } from '../../core/limits.ts';
-import { recordingRuleKind } from '../../core/promql/recording-rule.ts';
-import type { Mount } from '../common/mounts.ts';
-import { checkWritten } from '../common/named-entries.ts';
-import { skipWarning } from '../common/neighbours.ts';
+import { fromPrometheus, itemsOf, type Reporter } from '../../../actors/features/provisioning/prometheus-rules.ts';
+import { KINDS, type Section, type RuleFile, emptyRuleFile } from '../../../actors/features/provisioning/rule-file.ts';
+import { type Path, readDocuments, type YamlDocument } from '../../../actors/base/stores/yaml-documents.ts';
+import { inhibitionName } from '../../../core/alerts/alertmanager/inhibit-rules.ts';
+import { isAlertmanagerFile } from '../../../core/alerts/alertmanager/read-file.ts';
+import { routeTreeKind, TREE_NAME } from '../../../core/alerts/alertmanager/route-tree.ts';
+import { BUILT_IN_METRICS } from '../../../core/alerts/rules/built-in.ts';
+import { inhibitionKind } from '../../../core/alerts/inhibitions/inhibition.ts';
+import { receiverKind, ruleKind } from '../../../core/alerts/kinds.ts';
+import { warningsAboutReceiver } from '../../../core/alerts/receivers/receiver-fields.ts';
+import type { RuleJson } from '../../../core/alerts/rules/rule.ts';
+import { formWarnings } from '../../../core/alerts/send/selection-warnings.ts';
+import { withBuiltIn } from '../../../core/alerts/rules/stored-rule.ts';
+import { receiverWarnings, ruleWarnings } from '../../../core/alerts/rules/warnings.ts';
+import { contentOf } from '../../../core/features/control/document-kind.ts';
+import { didYouMean } from '../../../core/base/text/did-you-mean.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { hostMetrics } from '../../../core/data/model/host-metrics.ts';
+import { isObject } from '../../../core/base/is-object.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { recordingRuleKind } from '../../../core/alerts/rules/recording-rule.ts';
+import type { Mount } from '../../common/files/mounts.ts';
+import { checkWritten } from '../../common/files/named-entries.ts';
+import { skipWarning } from '../../common/files/neighbours.ts';
 import { fromAlertmanager, isOversized, knownZone } from './alertmanager-file.ts';
 
 const SECTIONS = Object.keys(KINDS) as readonly Section[];

@@ -1,10 +1,10 @@
 // Reads the rule files that a command names: single files, and all those in a folder and below it.
 import { resolve } from 'node:path';
-import { describeError } from '../../core/errors.ts';
-import { type FileSearch, findFiles } from '../common/find-files.ts';
-import { readTextFile } from '../common/read-file.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import { type FileSearch, findFiles } from '../../common/files/find-files.ts';
+import { readTextFile } from '../../common/files/read-file.ts';
 import { checkOnCall } from './on-call.ts';
-import { emptyRuleFile, type RuleFile } from '../../actors/provisioning/rule-file.ts';
+import { emptyRuleFile, type RuleFile } from '../../../actors/features/provisioning/rule-file.ts';
 import { parseRuleFile } from './rule-file.ts';
 
 /** @throws VedetteError INVALID_ARGUMENT if a file cannot be read, or a folder has no rule file. */

@@ -1,18 +1,18 @@
 // `vedette alerts silence`, `silences` and `unsilence`.
-import type { Json } from '../../actors/api/table/json.ts';
-import { NO_END } from '../../core/alerts/silence.ts';
-import { parseWeekly, type Weekly } from '../../core/alerts/weekly.ts';
-import { invalidArgument } from '../../core/errors.ts';
-import { labelsFrom } from '../../core/names.ts';
-import { durationOf } from '../../core/units.ts';
-import { findBrokers } from '../common/ask-brokers.ts';
-import type { Flags, Values } from '../common/flags.ts';
-import { jsonLine, printable } from '../common/printable.ts';
-import { hint } from '../common/process.ts';
-import { cell, table } from '../common/table.ts';
-import { timeOf } from '../common/time-range.ts';
-import { matchingText } from '../../actors/provisioning/matching.ts';
-import { print, timeText } from './output.ts';
+import type { Json } from '../../../actors/base/api/table/json.ts';
+import { NO_END } from '../../../core/alerts/send/silence.ts';
+import { parseWeekly, type Weekly } from '../../../core/alerts/send/weekly.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { labelsFrom } from '../../../core/data/model/names.ts';
+import { durationOf } from '../../../core/base/text/units.ts';
+import { findBrokers } from '../../common/ask-brokers.ts';
+import type { Flags, Values } from '../../common/flags.ts';
+import { jsonLine, printable } from '../../common/print/printable.ts';
+import { hint } from '../../common/process/process.ts';
+import { cell, table } from '../../common/print/table.ts';
+import { timeOf } from '../../common/time-range.ts';
+import { matchingText } from '../../../actors/features/provisioning/matching.ts';
+import { print, timeText } from '../../common/print/output.ts';
 
 export const silenceFlags: Flags = {
   for: { value: 'DURATION', help: 'silence: duration; by default 1h, and no end with --weekly' },

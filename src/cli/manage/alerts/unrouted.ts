@@ -1,8 +1,8 @@
 // Warns if the routes of an alertmanager.yml give built-in alerts to a receiver without integrations. One rule stands for each severity.
-import type { AskBrokers } from '../../actors/api/table/json.ts';
-import type { RuleFile } from '../../actors/provisioning/rule-file.ts';
-import { parseRouteTree, routesFor, TREE_NAME } from '../../core/alerts/alertmanager/route-tree.ts';
-import type { Labels } from '../../core/alerts/selection.ts';
+import type { AskBrokers } from '../../../actors/base/api/table/json.ts';
+import type { RuleFile } from '../../../actors/features/provisioning/rule-file.ts';
+import { parseRouteTree, routesFor, TREE_NAME } from '../../../core/alerts/alertmanager/route-tree.ts';
+import type { Labels } from '../../../core/alerts/send/selection.ts';
 
 const EXAMPLES = Object.entries({ 'host-offline': 'critical', 'cpu-high': 'warning' });
 

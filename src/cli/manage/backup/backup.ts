@@ -1,18 +1,18 @@
 // `vedette backup`: copies the data directory of a running broker (data-files.ts), checks the copy, and writes backup.json.
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { type Identity, readIdentity } from '../../actors/stores/identity.ts';
-import { createNodeDisk } from '../../actors/stores/node-disk.ts';
-import { describeError, invalidArgument } from '../../core/errors.ts';
-import type { GroupId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { sizeText } from '../../core/units.ts';
-import { createRealClock } from '../../streams/real-clock.ts';
-import type { Command, Values } from '../common/flags.ts';
-import { jsonLine } from '../common/printable.ts';
-import { hint } from '../common/process.ts';
-import { openProgress } from '../common/progress.ts';
-import { brokerDataOf, installedBroker } from '../install/installed.ts';
+import { type Identity, readIdentity } from '../../../actors/base/stores/identity.ts';
+import { createNodeDisk } from '../../../actors/base/stores/disk/node-disk.ts';
+import { describeError, invalidArgument } from '../../../core/base/errors.ts';
+import type { GroupId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { sizeText } from '../../../core/base/text/units.ts';
+import { createRealClock } from '../../../streams/time/real-clock.ts';
+import type { Command, Values } from '../../common/flags.ts';
+import { jsonLine } from '../../common/print/printable.ts';
+import { hint } from '../../common/process/process.ts';
+import { openProgress } from '../../common/print/progress.ts';
+import { brokerDataOf, installedBroker } from '../../install/installed.ts';
 import { bucketAt, isBucket, KEEP_PASSPHRASE, secretsOf } from './bucket/access.ts';
 import { archiveOf, claim } from './bucket/archive.ts';
 import { pruneBucket } from './bucket/prune.ts';
@@ -26,7 +26,7 @@ import { damagedFiles, type MissingHistory, missingHistory } from './missing-his
 import { type Nightly, nightlyFlags, runNightly, type Saved, saveInFolder } from './nightly.ts';
 import { saveSettings } from './settings.ts';
 import { checkEmpty, checkOutside, fillDirectory } from './target.ts';
-import { SUMMARIES } from '../summaries.ts';
+import { SUMMARIES } from '../../summaries.ts';
 
 export const backupCommand: Command = {
   name: 'backup',

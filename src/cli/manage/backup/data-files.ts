@@ -19,11 +19,11 @@ import {
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { HISTORY_LEVELS } from '../../actors/history/history-store.ts';
-import { isSidecar } from '../../actors/history/level-directories.ts';
-import { VedetteError } from '../../core/errors.ts';
-import { copiesAmong, parseHistoryFile } from '../../core/history/files.ts';
-import { LOST_AND_FOUND } from '../common/names-in.ts';
+import { HISTORY_LEVELS } from '../../../actors/storage/history/history-store.ts';
+import { isSidecar } from '../../../actors/storage/history/files/level-directories.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import { copiesAmong, parseHistoryFile } from '../../../core/data/history/files.ts';
+import { LOST_AND_FOUND } from '../../common/files/names-in.ts';
 import { DISKS_NOTE } from './disks.ts';
 import { SETTINGS_FILE } from './settings.ts';
 

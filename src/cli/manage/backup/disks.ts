@@ -1,7 +1,7 @@
 // Notices that the disk of the backups is not mounted. Its directory would be on the disk beneath, so the note about it is with the broker's data.
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { VedetteError } from '../../core/errors.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
 
 /** The mount point of each directory of `--to`. Numbers of devices would change with a reboot. */
 export const DISKS_NOTE = 'backup-disks.json';

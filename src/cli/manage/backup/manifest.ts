@@ -5,11 +5,11 @@ import { chmod, copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { z } from 'zod';
-import { describeError, VedetteError } from '../../core/errors.ts';
-import { checkJsonSize } from '../../core/json-size.ts';
-import { limits } from '../../core/limits.ts';
-import { parseBrokerId } from '../../core/ids.ts';
-import { readTextFile } from '../common/read-file.ts';
+import { describeError, VedetteError } from '../../../core/base/errors.ts';
+import { checkJsonSize } from '../../../core/base/text/json-size.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { parseBrokerId } from '../../../core/base/ids.ts';
+import { readTextFile } from '../../common/files/read-file.ts';
 
 const NAME = 'backup.json';
 const FORMAT = 1;

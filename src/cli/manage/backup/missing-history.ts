@@ -1,17 +1,17 @@
 // Finds the history that the copy of a broker's data lacks.
 import { join, relative } from 'node:path';
-import type { RecoveryPlan } from '../../actors/control/recovery.ts';
-import { checkFile } from '../../actors/history/parquet/check-files.ts';
-import { HISTORY_LEVELS } from '../../actors/history/history-store.ts';
-import { historyDirectories, ShardFiles } from '../../actors/history/shard-files.ts';
-import type { Disk } from '../../actors/stores/disk.ts';
-import type { Identity } from '../../actors/stores/identity.ts';
-import { createNodeDisk } from '../../actors/stores/node-disk.ts';
-import { describeError } from '../../core/errors.ts';
-import type { HistoryFile } from '../../core/history/files.ts';
-import { acceptAdvice, filesText, rangeText, timesOfFiles } from '../../core/history/gaps.ts';
-import { type GroupId, groupNumber } from '../../core/ids.ts';
-import { shortList } from '../../core/units.ts';
+import type { RecoveryPlan } from '../../../actors/cluster/control/recovery.ts';
+import { checkFile } from '../../../actors/storage/history/parquet/check-files.ts';
+import { HISTORY_LEVELS } from '../../../actors/storage/history/history-store.ts';
+import { historyDirectories, ShardFiles } from '../../../actors/storage/history/files/shard-files.ts';
+import type { Disk } from '../../../actors/base/stores/disk/disk.ts';
+import type { Identity } from '../../../actors/base/stores/identity.ts';
+import { createNodeDisk } from '../../../actors/base/stores/disk/node-disk.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import type { HistoryFile } from '../../../core/data/history/files.ts';
+import { acceptAdvice, filesText, rangeText, timesOfFiles } from '../../../core/data/history/gaps.ts';
+import { type GroupId, groupNumber } from '../../../core/base/ids.ts';
+import { shortList } from '../../../core/base/text/units.ts';
 import { isHistoryFile, type OpenFile } from './data-files.ts';
 import type { OpenCopy } from './open-copy.ts';
 

@@ -1,6 +1,6 @@
 // Opens a copied data directory as `vedette cluster recover` does. This checks that a broker can start from it.
-import type { Recovery, RecoveryPlan } from '../../actors/control/recovery.ts';
-import type { BrokerId, GroupId } from '../../core/ids.ts';
+import type { Recovery, RecoveryPlan } from '../../../actors/cluster/control/recovery.ts';
+import type { BrokerId, GroupId } from '../../../core/base/ids.ts';
 import { openDataDirectory } from '../cluster/open-recovery.ts';
 
 export interface OpenCopy {

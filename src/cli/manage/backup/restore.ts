@@ -2,26 +2,26 @@
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { openClockFile } from '../../actors/stores/clock-file.ts';
-import { type Identity, openIdentity } from '../../actors/stores/identity.ts';
-import { createNodeDisk } from '../../actors/stores/node-disk.ts';
-import { invalidArgument } from '../../core/errors.ts';
-import { parseBrokerId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { parseAddress, parsePeers } from '../../core/units.ts';
-import { checkFree } from '../common/check-free.ts';
-import type { Command, Values } from '../common/flags.ts';
-import { flagsText, lastRetention } from '../common/last-retention.ts';
-import { keepOwner } from '../common/protect-data.ts';
-import { brokerDataOf, installedBroker } from '../install/installed.ts';
-import { dataDirectoryOf } from '../install/unit.ts';
+import { openClockFile } from '../../../actors/base/stores/clock-file.ts';
+import { type Identity, openIdentity } from '../../../actors/base/stores/identity.ts';
+import { createNodeDisk } from '../../../actors/base/stores/disk/node-disk.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { parseBrokerId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { parseAddress, parsePeers } from '../../../core/base/text/units.ts';
+import { checkFree } from '../../common/process/check-free.ts';
+import type { Command, Values } from '../../common/flags.ts';
+import { flagsText, lastRetention } from '../../run/broker/last-retention.ts';
+import { keepOwner } from '../../common/process/protect-data.ts';
+import { brokerDataOf, installedBroker } from '../../install/installed.ts';
+import { dataDirectoryOf } from '../../install/unit.ts';
 import { bucketFlags } from './bucket/access.ts';
 import type { Backup } from './manifest.ts';
 import { type Rebuild, rebuild, type Rebuilt } from './rebuild.ts';
 import { checkNoOtherServer, restoreSettings, SETTINGS_FILE } from './settings.ts';
 import { backupsOf, copyFiles, extractFile, printBackups } from './sources.ts';
 import { checkEmpty, fillDirectory } from './target.ts';
-import { SUMMARIES } from '../summaries.ts';
+import { SUMMARIES } from '../../summaries.ts';
 
 export const restoreCommand: Command = {
   name: 'restore',

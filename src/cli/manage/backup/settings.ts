@@ -2,11 +2,11 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { VedetteError } from '../../core/errors.ts';
-import { splitAddress } from '../../core/units.ts';
-import { isLocal } from '../common/check-exposure.ts';
-import { installedRoles, readSettings, type Settings } from '../install/installed.ts';
-import { keepFlags } from '../install/kept.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
+import { splitAddress } from '../../../core/base/text/units.ts';
+import { isLocal } from '../../common/process/check-exposure.ts';
+import { installedRoles, readSettings, type Settings } from '../../install/installed.ts';
+import { keepFlags } from '../../install/kept.ts';
 import {
   ACME_DIRECTORY,
   CERTIFICATE_DIRECTORY,
@@ -14,10 +14,10 @@ import {
   configFile,
   STATE_DIRECTORY,
   tokenFileOf,
-} from '../install/paths.ts';
-import { LISTEN_FLAGS } from '../install/plan.ts';
-import { PARTS, ROLES } from '../install/roles.ts';
-import { ensureUser, makeSharedDirectory, run } from '../install/system.ts';
+} from '../../install/paths.ts';
+import { LISTEN_FLAGS } from '../../install/plan.ts';
+import { PARTS, ROLES } from '../../install/roles.ts';
+import { ensureUser, makeSharedDirectory, run } from '../../install/system.ts';
 
 export const SETTINGS_FILE = 'settings.tar';
 

@@ -1,14 +1,14 @@
 // The backups that `vedette restore` was given, in directories or in a bucket.
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { checksumOf } from '../../actors/history/parquet/check-files.ts';
-import { describeError, invalidArgument, VedetteError } from '../../core/errors.ts';
-import { covers, parseHistoryFile } from '../../core/history/files.ts';
-import { sizeText } from '../../core/units.ts';
-import type { Values } from '../common/flags.ts';
-import { jsonLine } from '../common/printable.ts';
-import { hint } from '../common/process.ts';
-import { openProgress } from '../common/progress.ts';
+import { checksumOf } from '../../../actors/storage/history/parquet/check-files.ts';
+import { describeError, invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { covers, parseHistoryFile } from '../../../core/data/history/files.ts';
+import { sizeText } from '../../../core/base/text/units.ts';
+import type { Values } from '../../common/flags.ts';
+import { jsonLine } from '../../common/print/printable.ts';
+import { hint } from '../../common/process/process.ts';
+import { openProgress } from '../../common/print/progress.ts';
 import { bucketAt, isBucket, secretsOf } from './bucket/access.ts';
 import { listsIn, openArchive, transferEach } from './bucket/archive.ts';
 import { backupIn, newestBackups } from './bucket/download.ts';

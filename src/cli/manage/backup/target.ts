@@ -1,10 +1,10 @@
 // The directory that `vedette backup` and `vedette restore` write to.
 import { existsSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { createNodeDisk } from '../../actors/stores/node-disk.ts';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { apart, finerSizeText } from '../../core/rounding.ts';
-import { namesIn } from '../common/names-in.ts';
+import { createNodeDisk } from '../../../actors/base/stores/disk/node-disk.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { apart, finerSizeText } from '../../../core/base/text/rounding.ts';
+import { namesIn } from '../../common/files/names-in.ts';
 
 /** @throws VedetteError FAILED_PRECONDITION */
 export function checkEmpty(directory: string): void {

@@ -1,16 +1,16 @@
 // `vedette checks add`.
-import type { Body } from '../../actors/api/table/json.ts';
-import { checkName } from '../../core/alerts/rule.ts';
-import { parseCheck } from '../../core/checks/check.ts';
-import { completeUrl, nameFor, titleFor, withSuggestedTitle } from '../../core/checks/guess.ts';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { labelsFrom } from '../../core/names.ts';
-import { print } from '../alerts/output.ts';
-import { findBrokers } from '../common/ask-brokers.ts';
-import type { Flags, Values } from '../common/flags.ts';
-import { jsonLine, printable } from '../common/printable.ts';
-import { hint } from '../common/process.ts';
-import { readTextFile } from '../common/read-file.ts';
+import type { Body } from '../../../actors/base/api/table/json.ts';
+import { checkName } from '../../../core/alerts/rules/rule.ts';
+import { parseCheck } from '../../../core/features/checks/check.ts';
+import { completeUrl, nameFor, titleFor, withSuggestedTitle } from '../../../core/features/checks/guess.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { labelsFrom } from '../../../core/data/model/names.ts';
+import { print } from '../../common/print/output.ts';
+import { findBrokers } from '../../common/ask-brokers.ts';
+import type { Flags, Values } from '../../common/flags.ts';
+import { jsonLine, printable } from '../../common/print/printable.ts';
+import { hint } from '../../common/process/process.ts';
+import { readTextFile } from '../../common/files/read-file.ts';
 import { dueText, howToCall } from './jobs.ts';
 
 const FLAGS: Flags = {

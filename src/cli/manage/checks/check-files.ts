@@ -4,9 +4,9 @@
 //     home: https://example.com
 //     shop: { url: https://shop.example.com/health, every: 10s, expect: { text: ok } }
 //     backup: { heartbeat: 25h }
-import { newCheckKind, scheduledCheckKind } from '../../actors/checks/schedule.ts';
-import { isObject } from '../../core/is-object.ts';
-import { type EntryFormat, formatOf } from '../common/named-entries.ts';
+import { newCheckKind, scheduledCheckKind } from '../../../actors/features/checks/schedule.ts';
+import { isObject } from '../../../core/base/is-object.ts';
+import { type EntryFormat, formatOf } from '../../common/files/named-entries.ts';
 
 /** The reader of YAML returns every value as it is written, so `true` is a text. */
 function bodyOf(written: unknown): unknown {

@@ -1,15 +1,15 @@
 // `vedette checks`: lists, adds, exports, applies and deletes checks of services and jobs.
-import { brokersFlag } from '../cluster/ask-cluster.ts';
-import { runAction } from '../common/actions.ts';
-import { credentialFlags } from '../common/connect.ts';
-import { documentActions } from '../common/document-actions.ts';
-import type { Command } from '../common/flags.ts';
+import { brokersFlag } from '../../common/ask-cluster.ts';
+import { runAction } from '../../common/actions.ts';
+import { credentialFlags } from '../../common/connect.ts';
+import { documentActions } from '../../common/document-actions.ts';
+import type { Command } from '../../common/flags.ts';
 import { add, addFlags } from './add.ts';
 import { checkFormat, newCheckFormat } from './check-files.ts';
 import { importMonitors } from './import.ts';
 import { showChecks } from './list.ts';
 import { oneCheckActions } from './one-check.ts';
-import { SUMMARIES } from '../summaries.ts';
+import { SUMMARIES } from '../../summaries.ts';
 
 export const checksCommand: Command = {
   name: 'checks',

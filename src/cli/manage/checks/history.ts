@@ -1,10 +1,10 @@
 // `vedette checks history`.
-import type { Json } from '../../actors/api/table/json.ts';
-import { lengthText, outagesNote, runsNote } from '../../core/checks/history-words.ts';
-import { ageText } from '../../core/units.ts';
-import { print, timeText } from '../alerts/output.ts';
-import { hint } from '../common/process.ts';
-import { cell, table } from '../common/table.ts';
+import type { Json } from '../../../actors/base/api/table/json.ts';
+import { lengthText, outagesNote, runsNote } from '../../../core/features/checks/history-words.ts';
+import { ageText } from '../../../core/base/text/units.ts';
+import { print, timeText } from '../../common/print/output.ts';
+import { hint } from '../../common/process/process.ts';
+import { cell, table } from '../../common/print/table.ts';
 
 export function showHistory(history: Json<'CheckHistory'>): void {
   const outages = history.outages.map(({ startMs, endMs, downMs, reason }) => [

@@ -1,11 +1,11 @@
 // The texts of `vedette checks` about jobs.
 import { resolve } from 'node:path';
-import { JOB_CURL } from '../../core/checks/job-command.ts';
-import type { Json } from '../../actors/api/table/json.ts';
-import { shellWord } from '../../core/services/shell.ts';
-import { toUrl } from '../../core/url.ts';
-import type { Values } from '../common/flags.ts';
-import { installedDashboardUrl } from '../install/dashboard-url.ts';
+import { JOB_CURL } from '../../../core/features/checks/job-command.ts';
+import type { Json } from '../../../actors/base/api/table/json.ts';
+import { shellWord } from '../../../core/host/services/shell.ts';
+import { toUrl } from '../../../core/base/net/url.ts';
+import type { Values } from '../../common/flags.ts';
+import { installedDashboardUrl } from '../../install/dashboard-url.ts';
 
 export const dueText = ({ heartbeat, cron, zone, grace }: Json<'Check'>): string =>
   cron === undefined ? `due every ${heartbeat}` : `due within ${grace} of "${cron}" (${zone})`;

@@ -1,14 +1,14 @@
 // `vedette checks list`.
-import type { Json } from '../../actors/api/table/json.ts';
-import { describeError } from '../../core/errors.ts';
-import { fixed, uptimeText } from '../../core/rounding.ts';
-import { ageText, DAY_MS } from '../../core/units.ts';
-import { print } from '../alerts/output.ts';
-import type { AskBrokers } from '../common/ask-brokers.ts';
-import { shorten } from '../common/figures-text.ts';
-import type { Style } from '../common/paint.ts';
-import { hint } from '../common/process.ts';
-import { cell, table } from '../common/table.ts';
+import type { Json } from '../../../actors/base/api/table/json.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import { fixed, uptimeText } from '../../../core/base/text/rounding.ts';
+import { ageText, DAY_MS } from '../../../core/base/text/units.ts';
+import { print } from '../../common/print/output.ts';
+import type { AskBrokers } from '../../common/ask-brokers.ts';
+import { shorten } from '../../common/print/figures-text.ts';
+import type { Style } from '../../common/print/paint.ts';
+import { hint } from '../../common/process/process.ts';
+import { cell, table } from '../../common/print/table.ts';
 import { dueText } from './jobs.ts';
 
 const ORDER = ['down', 'unknown', 'up'];

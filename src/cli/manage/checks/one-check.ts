@@ -1,10 +1,10 @@
 // The actions of `vedette checks` that take the name of one check.
-import type { Json } from '../../actors/api/table/json.ts';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { print } from '../alerts/output.ts';
-import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
-import type { Values } from '../common/flags.ts';
-import { jsonLine, printable } from '../common/printable.ts';
+import type { Json } from '../../../actors/base/api/table/json.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { print } from '../../common/print/output.ts';
+import { type AskBrokers, findBrokers } from '../../common/ask-brokers.ts';
+import type { Values } from '../../common/flags.ts';
+import { jsonLine, printable } from '../../common/print/printable.ts';
 import { showHistory } from './history.ts';
 import { urlToCall } from './jobs.ts';
 

@@ -1,14 +1,14 @@
 // `vedette cluster rebalance`: transfers the leadership of shards until each broker leads about as many as the others. Replicas stay where they are.
-import type { ClusterStatus } from '../../actors/api/admin-service.ts';
-import type { AdminClient } from '../../actors/transports/grpc/admin-client.ts';
-import { statusFromProto } from '../../actors/transports/grpc/admin-codec.ts';
-import { adminDefinition } from '../../actors/transports/grpc/grpc-definitions.ts';
-import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
-import { type BrokerId, shardGroup } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { evenLeaders } from '../../core/placement.ts';
-import { countText } from '../../core/units.ts';
-import { cell, table } from '../common/table.ts';
+import type { ClusterStatus } from '../../../actors/base/api/admin-service.ts';
+import type { AdminClient } from '../../../actors/transports/grpc/admin-client.ts';
+import { statusFromProto } from '../../../actors/transports/grpc/admin-codec.ts';
+import { adminDefinition } from '../../../actors/transports/grpc/grpc-definitions.ts';
+import { describeError, unavailable, VedetteError } from '../../../core/base/errors.ts';
+import { type BrokerId, shardGroup } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { evenLeaders } from '../../../core/data/cluster/placement.ts';
+import { countText } from '../../../core/base/text/units.ts';
+import { cell, table } from '../../common/print/table.ts';
 
 interface Move {
   readonly shard: number;

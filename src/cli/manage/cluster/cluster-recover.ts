@@ -1,19 +1,19 @@
 // `vedette cluster recover`: after a permanent loss of the majority, continues the cluster with the data of one broker. The broker must be
 // stopped. Without --yes it only prints the plan.
-import type { Recovery, RecoveryPlan } from '../../actors/control/recovery.ts';
-import type { Risk, SoleVoter } from '../../actors/raft/sole-voter.ts';
-import { isUnreachable } from '../../actors/transports/connection-problem.ts';
-import { describeError, invalidArgument, VedetteError } from '../../core/errors.ts';
-import { type BrokerId, type ClusterId, parseBrokerId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { membersOf } from '../../machines/raft/membership.ts';
-import { adminCredentialsOf } from '../common/connect.ts';
-import type { Values } from '../common/flags.ts';
-import { patientClients, patiently } from '../common/patience.ts';
-import { jsonLine } from '../common/printable.ts';
-import { keepOwner } from '../common/protect-data.ts';
-import { cell, table } from '../common/table.ts';
-import { installedBroker } from '../install/installed.ts';
+import type { Recovery, RecoveryPlan } from '../../../actors/cluster/control/recovery.ts';
+import type { Risk, SoleVoter } from '../../../actors/cluster/raft/sole-voter.ts';
+import { isUnreachable } from '../../../actors/transports/connection-problem.ts';
+import { describeError, invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { type BrokerId, type ClusterId, parseBrokerId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { membersOf } from '../../../machines/raft/membership.ts';
+import { adminCredentialsOf } from '../../common/connect.ts';
+import type { Values } from '../../common/flags.ts';
+import { patientClients, patiently } from '../../common/patience.ts';
+import { jsonLine } from '../../common/print/printable.ts';
+import { keepOwner } from '../../common/process/protect-data.ts';
+import { cell, table } from '../../common/print/table.ts';
+import { installedBroker } from '../../install/installed.ts';
 import { openDataDirectory } from './open-recovery.ts';
 
 const RISKS: Readonly<Record<Risk, string>> = {

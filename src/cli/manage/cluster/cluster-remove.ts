@@ -1,15 +1,15 @@
 // `vedette cluster remove ID`: removes a broker, and shows the progress until it has left.
-import type { NodeStatus } from '../../actors/api/admin-service.ts';
-import type { AdminClient } from '../../actors/transports/grpc/admin-client.ts';
-import { nodesFromProto } from '../../actors/transports/grpc/admin-codec.ts';
-import { adminDefinition } from '../../actors/transports/grpc/grpc-definitions.ts';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { sizeText } from '../../core/units.ts';
-import { createRealClock } from '../../streams/real-clock.ts';
-import { adminClientOf } from '../common/connect.ts';
-import type { Values } from '../common/flags.ts';
-import { sleep } from '../../streams/sleep.ts';
+import type { NodeStatus } from '../../../actors/base/api/admin-service.ts';
+import type { AdminClient } from '../../../actors/transports/grpc/admin-client.ts';
+import { nodesFromProto } from '../../../actors/transports/grpc/admin-codec.ts';
+import { adminDefinition } from '../../../actors/transports/grpc/grpc-definitions.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { sizeText } from '../../../core/base/text/units.ts';
+import { createRealClock } from '../../../streams/time/real-clock.ts';
+import { adminClientOf } from '../../common/connect.ts';
+import type { Values } from '../../common/flags.ts';
+import { sleep } from '../../../streams/time/sleep.ts';
 import { type BrokerRetention, retentionsOf } from './retentions.ts';
 
 const { removalPollMs, removalTimeoutMs } = limits.control;

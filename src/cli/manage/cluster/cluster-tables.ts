@@ -1,13 +1,13 @@
 // The text output of `vedette cluster`.
-import type { ClusterStatus, ConfigAnswer, NodeStatus } from '../../actors/api/admin-service.ts';
-import { configKeys } from '../../actors/control/cluster-config.ts';
-import { expiryText } from '../../actors/transports/certificates.ts';
-import { filesText, gapsTexts, isComplete } from '../../core/history/gaps.ts';
-import { limits } from '../../core/limits.ts';
-import { shortList } from '../../core/units.ts';
-import { overloadText } from '../common/overload-text.ts';
-import { paintFor, type Style } from '../common/paint.ts';
-import { cell, table } from '../common/table.ts';
+import type { ClusterStatus, ConfigAnswer, NodeStatus } from '../../../actors/base/api/admin-service.ts';
+import { configKeys } from '../../../actors/cluster/control/cluster-config.ts';
+import { expiryText } from '../../../actors/transports/certificates.ts';
+import { filesText, gapsTexts, isComplete } from '../../../core/data/history/gaps.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { shortList } from '../../../core/base/text/units.ts';
+import { overloadText } from '../../common/print/overload-text.ts';
+import { paintFor, type Style } from '../../common/print/paint.ts';
+import { cell, table } from '../../common/print/table.ts';
 
 const paint = paintFor(process.stdout);
 

@@ -1,25 +1,25 @@
-import { configKeys } from '../../actors/control/cluster-config.ts';
-import type { AdminClient } from '../../actors/transports/grpc/admin-client.ts';
+import { configKeys } from '../../../actors/cluster/control/cluster-config.ts';
+import type { AdminClient } from '../../../actors/transports/grpc/admin-client.ts';
 import {
   admissionFromProto,
   configFromProto,
   nodesFromProto,
   statusFromProto,
-} from '../../actors/transports/grpc/admin-codec.ts';
-import { adminDefinition } from '../../actors/transports/grpc/grpc-definitions.ts';
-import { didYouMean } from '../../core/did-you-mean.ts';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { filesText } from '../../core/history/gaps.ts';
-import { limits } from '../../core/limits.ts';
-import { parseAddress } from '../../core/units.ts';
-import { adminClientOf, credentialFlags } from '../common/connect.ts';
-import type { Command, Values } from '../common/flags.ts';
-import { jsonLine } from '../common/printable.ts';
+} from '../../../actors/transports/grpc/admin-codec.ts';
+import { adminDefinition } from '../../../actors/transports/grpc/grpc-definitions.ts';
+import { didYouMean } from '../../../core/base/text/did-you-mean.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { filesText } from '../../../core/data/history/gaps.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { parseAddress } from '../../../core/base/text/units.ts';
+import { adminClientOf, credentialFlags } from '../../common/connect.ts';
+import type { Command, Values } from '../../common/flags.ts';
+import { jsonLine } from '../../common/print/printable.ts';
 import { rebalanceLeaders, transferLeadership } from './cluster-rebalance.ts';
 import { recover } from './cluster-recover.ts';
 import { nodeOf, remove } from './cluster-remove.ts';
 import { configTable, nodesTable, statusScreen } from './cluster-tables.ts';
-import { SUMMARIES } from '../summaries.ts';
+import { SUMMARIES } from '../../summaries.ts';
 
 export const clusterCommand: Command = {
   name: 'cluster',

@@ -1,11 +1,11 @@
-import { openRecovery, type Recovery } from '../../actors/control/recovery.ts';
-import { crc32c } from '../../actors/stores/native-functions.ts';
-import { createNodeDisk } from '../../actors/stores/node-disk.ts';
-import type { BrokerId, ClusterId } from '../../core/ids.ts';
-import { createRandom } from '../../streams/random.ts';
-import { createRealClock } from '../../streams/real-clock.ts';
-import { warn } from '../common/log.ts';
-import { randomName } from '../common/process.ts';
+import { openRecovery, type Recovery } from '../../../actors/cluster/control/recovery.ts';
+import { crc32c } from '../../../actors/base/stores/native-functions.ts';
+import { createNodeDisk } from '../../../actors/base/stores/disk/node-disk.ts';
+import type { BrokerId, ClusterId } from '../../../core/base/ids.ts';
+import { createRandom } from '../../../streams/random.ts';
+import { createRealClock } from '../../../streams/time/real-clock.ts';
+import { warn } from '../../common/process/log.ts';
+import { randomName } from '../../common/process/process.ts';
 
 export const diskPorts = () => ({
   disk: createNodeDisk(),

@@ -1,13 +1,13 @@
 // Asks each broker for its retention, because each has its own.
-import { adminDefinition } from '../../actors/transports/grpc/grpc-definitions.ts';
-import { describeError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import type { vedette } from '../../core/proto.ts';
-import { createRealClock } from '../../streams/real-clock.ts';
-import { withTimeout } from '../../streams/with-timeout.ts';
-import { adminClientOf } from '../common/connect.ts';
-import type { Values } from '../common/flags.ts';
-import { hint } from '../common/process.ts';
+import { adminDefinition } from '../../../actors/transports/grpc/grpc-definitions.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { vedette } from '../../../core/data/proto/proto.ts';
+import { createRealClock } from '../../../streams/time/real-clock.ts';
+import { withTimeout } from '../../../streams/time/with-timeout.ts';
+import { adminClientOf } from '../../common/connect.ts';
+import type { Values } from '../../common/flags.ts';
+import { hint } from '../../common/process/process.ts';
 
 const { eachMs } = limits.commands;
 

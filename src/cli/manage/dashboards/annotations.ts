@@ -1,19 +1,19 @@
 // `vedette annotate` adds a line of text to the charts of some hosts. `vedette annotations` lists and deletes such lines.
-import { invalidArgument } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { splitSelectors } from '../../core/names.ts';
-import { shortList } from '../../core/units.ts';
-import { print, timeText } from '../alerts/output.ts';
-import { brokersFlag } from '../cluster/ask-cluster.ts';
-import { runAction } from '../common/actions.ts';
-import { findBrokers } from '../common/ask-brokers.ts';
-import { credentialFlags } from '../common/connect.ts';
-import type { Command, Flag, Values } from '../common/flags.ts';
-import { jsonLine, printable } from '../common/printable.ts';
-import { hint } from '../common/process.ts';
-import { cell, table } from '../common/table.ts';
-import { parseTime, periodOf, sinceFlag } from '../common/time-range.ts';
-import { SUMMARIES } from '../summaries.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { splitSelectors } from '../../../core/data/model/names.ts';
+import { shortList } from '../../../core/base/text/units.ts';
+import { print, timeText } from '../../common/print/output.ts';
+import { brokersFlag } from '../../common/ask-cluster.ts';
+import { runAction } from '../../common/actions.ts';
+import { findBrokers } from '../../common/ask-brokers.ts';
+import { credentialFlags } from '../../common/connect.ts';
+import type { Command, Flag, Values } from '../../common/flags.ts';
+import { jsonLine, printable } from '../../common/print/printable.ts';
+import { hint } from '../../common/process/process.ts';
+import { cell, table } from '../../common/print/table.ts';
+import { parseTime, periodOf, sinceFlag } from '../../common/time-range.ts';
+import { SUMMARIES } from '../../summaries.ts';
 
 const HOSTS_SHOWN = 5;
 

@@ -1,16 +1,16 @@
 // `vedette dashboards check` and `apply`. Unlike those of other documents, they tell how much of each dashboard is drawn.
-import { contentOf } from '../../core/control/document-kind.ts';
-import { dashboardKind } from '../../core/dashboards/dashboard.ts';
-import type { Translation } from '../../core/dashboards/grafana/translate.ts';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { nodeMetricsHint } from '../../core/prometheus/node-series.ts';
-import { countText } from '../../core/units.ts';
-import { runSteps } from '../common/apply-steps.ts';
-import { findBrokers } from '../common/ask-brokers.ts';
-import type { Values } from '../common/flags.ts';
-import { hint } from '../common/process.ts';
-import { askAbout, readList, storeDocument } from '../../actors/provisioning/stored-documents.ts';
-import { warnAbout } from '../common/print-documents.ts';
+import { contentOf } from '../../../core/features/control/document-kind.ts';
+import { dashboardKind } from '../../../core/features/saved-dashboards/dashboard.ts';
+import type { Translation } from '../../../core/features/saved-dashboards/grafana/translate.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { nodeMetricsHint } from '../../../core/data/prometheus/node-series.ts';
+import { countText } from '../../../core/base/text/units.ts';
+import { runSteps } from '../../common/apply-steps.ts';
+import { findBrokers } from '../../common/ask-brokers.ts';
+import type { Values } from '../../common/flags.ts';
+import { hint } from '../../common/process/process.ts';
+import { askAbout, readList, storeDocument } from '../../../actors/features/provisioning/stored-documents.ts';
+import { warnAbout } from '../../common/print/print-documents.ts';
 import { type DashboardFiles, readDashboards } from './dashboard-files.ts';
 
 /** Such an error is about one dashboard, so the others are still tried. */

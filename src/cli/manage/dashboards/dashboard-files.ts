@@ -6,17 +6,17 @@
 // A document of a file may also be one dashboard with its `name`, as the HTTP API returns it. A file of Grafana is translated.
 import { parse as parsePath } from 'node:path';
 import { parse as parseYaml } from 'yaml';
-import { readDocuments } from '../../actors/stores/yaml-documents.ts';
-import { dashboardKind } from '../../core/dashboards/dashboard.ts';
-import { isOfGrafana } from '../../core/dashboards/grafana/json.ts';
-import { countsOf, nameFrom, type Translation, translateDashboard } from '../../core/dashboards/grafana/translate.ts';
-import type { Dashboard } from '../../core/dashboards/model.ts';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { isObject } from '../../core/is-object.ts';
-import { checkJsonSize } from '../../core/json-size.ts';
-import { limits } from '../../core/limits.ts';
-import { finish } from '../../core/work.ts';
-import { type EntryFormat, formatOf, readEntries, type WrittenEntry } from '../common/named-entries.ts';
+import { readDocuments } from '../../../actors/base/stores/yaml-documents.ts';
+import { dashboardKind } from '../../../core/features/saved-dashboards/dashboard.ts';
+import { isOfGrafana } from '../../../core/features/saved-dashboards/grafana/json.ts';
+import { countsOf, nameFrom, type Translation, translateDashboard } from '../../../core/features/saved-dashboards/grafana/translate.ts';
+import type { Dashboard } from '../../../core/features/saved-dashboards/model.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { isObject } from '../../../core/base/is-object.ts';
+import { checkJsonSize } from '../../../core/base/text/json-size.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { finish } from '../../../core/base/work.ts';
+import { type EntryFormat, formatOf, readEntries, type WrittenEntry } from '../../common/files/named-entries.ts';
 
 const plain = formatOf(dashboardKind);
 

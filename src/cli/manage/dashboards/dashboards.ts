@@ -1,16 +1,16 @@
 // `vedette dashboards`: lists, exports, applies and deletes saved dashboards. The server of the pages is `vedette dashboard`.
-import type { Json } from '../../actors/api/table/json.ts';
-import { print } from '../alerts/output.ts';
-import { brokersFlag } from '../cluster/ask-cluster.ts';
-import { runAction } from '../common/actions.ts';
-import { credentialFlags } from '../common/connect.ts';
-import { documentActions } from '../common/document-actions.ts';
-import type { Command } from '../common/flags.ts';
-import { hint } from '../common/process.ts';
-import { cell, table } from '../common/table.ts';
+import type { Json } from '../../../actors/base/api/table/json.ts';
+import { print } from '../../common/print/output.ts';
+import { brokersFlag } from '../../common/ask-cluster.ts';
+import { runAction } from '../../common/actions.ts';
+import { credentialFlags } from '../../common/connect.ts';
+import { documentActions } from '../../common/document-actions.ts';
+import type { Command } from '../../common/flags.ts';
+import { hint } from '../../common/process/process.ts';
+import { cell, table } from '../../common/print/table.ts';
 import { apply, check } from './apply-dashboards.ts';
 import { dashboardFormat } from './dashboard-files.ts';
-import { SUMMARIES } from '../summaries.ts';
+import { SUMMARIES } from '../../summaries.ts';
 
 const OTHER_COMMAND = 'the server of the web pages is "vedette dashboard", without an s';
 

@@ -1,11 +1,11 @@
 // The steps of `vedette services connect` for PostgreSQL, MySQL and Redis.
 import { once } from 'node:events';
 import { dirname } from 'node:path';
-import { idOf } from '../../actors/agent/services/plan.ts';
-import { MysqlClient } from '../../actors/agent/services/readers/mysql-client.ts';
-import { accountStatements } from '../../actors/agent/services/readers/mysql.ts';
-import { openLocalSocket } from '../../actors/transports/local-socket.ts';
-import { ServerError } from '../../core/services/mysql-packets.ts';
+import { idOf } from '../../../actors/agent/watch/services/plan.ts';
+import { MysqlClient } from '../../../actors/agent/watch/services/readers/mysql-client.ts';
+import { accountStatements } from '../../../actors/agent/watch/services/readers/mysql.ts';
+import { openLocalSocket } from '../../../actors/transports/host/local-socket.ts';
+import { ServerError } from '../../../core/host/services/mysql-packets.ts';
 import { ANSWER_MS, ask, type Planner, runAs } from './connect-step.ts';
 
 /** To psql, a comma in the path would begin another host. */

@@ -2,12 +2,12 @@
 // root by its setuid bit. So the program is the one that the kernel names, and all paths must be root's own.
 import { existsSync, readFileSync, readlinkSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { statusFile, statusServer } from '../../actors/agent/services/readers/nginx.ts';
-import { readListeners } from '../../actors/agent/services/scan-host.ts';
-import { describeError } from '../../core/errors.ts';
-import { parseNginxConfig } from '../../core/services/nginx-config.ts';
-import { createRealClock } from '../../streams/real-clock.ts';
-import { sleep } from '../../streams/sleep.ts';
+import { statusFile, statusServer } from '../../../actors/agent/watch/services/readers/nginx.ts';
+import { readListeners } from '../../../actors/agent/watch/services/scan-host.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import { parseNginxConfig } from '../../../core/host/services/nginx-config.ts';
+import { createRealClock } from '../../../streams/time/real-clock.ts';
+import { sleep } from '../../../streams/time/sleep.ts';
 import { ANSWER_MS, type Planner, runAs } from './connect-step.ts';
 
 const LOOK_MS = 200;

@@ -1,8 +1,8 @@
 // What `vedette services connect` does at one server, and the means that its steps share.
 import { spawnSync } from 'node:child_process';
 import { isatty } from 'node:tty';
-import type { FoundService } from '../../actors/agent/services/scan-host.ts';
-import { run } from '../install/system.ts';
+import type { FoundService } from '../../../actors/agent/watch/services/scan-host.ts';
+import { run } from '../../install/system.ts';
 
 export interface Step {
   /** Follows "would", such as "create a role". */

@@ -1,7 +1,7 @@
 // Asks the brokers for all that `coverageOf` needs.
-import { describeError, VedetteError } from '../../core/errors.ts';
-import { type Covered, coverageOf } from '../../core/services/coverage.ts';
-import type { AskBrokers } from '../common/ask-brokers.ts';
+import { describeError, VedetteError } from '../../../core/base/errors.ts';
+import { type Covered, coverageOf } from '../../../core/host/services/coverage.ts';
+import type { AskBrokers } from '../../common/ask-brokers.ts';
 
 export interface Coverage {
   readonly services: readonly Covered[];

@@ -1,19 +1,19 @@
 // `vedette services`: what agents have found, and how far it is watched.
-import { didYouMean } from '../../core/did-you-mean.ts';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { matchNames } from '../../core/names.ts';
-import { type Covered, gapsOf, namesOfServices } from '../../core/services/coverage.ts';
-import { shortList } from '../../core/units.ts';
-import { print } from '../alerts/output.ts';
-import { brokersFlag } from '../cluster/ask-cluster.ts';
-import { runAction } from '../common/actions.ts';
-import { findBrokers } from '../common/ask-brokers.ts';
-import { credentialFlags } from '../common/connect.ts';
-import type { Command, Values } from '../common/flags.ts';
-import type { Style } from '../common/paint.ts';
-import { jsonLine, printable } from '../common/printable.ts';
-import { cell, table } from '../common/table.ts';
-import { SUMMARIES } from '../summaries.ts';
+import { didYouMean } from '../../../core/base/text/did-you-mean.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { matchNames } from '../../../core/data/model/names.ts';
+import { type Covered, gapsOf, namesOfServices } from '../../../core/host/services/coverage.ts';
+import { shortList } from '../../../core/base/text/units.ts';
+import { print } from '../../common/print/output.ts';
+import { brokersFlag } from '../../common/ask-cluster.ts';
+import { runAction } from '../../common/actions.ts';
+import { findBrokers } from '../../common/ask-brokers.ts';
+import { credentialFlags } from '../../common/connect.ts';
+import type { Command, Values } from '../../common/flags.ts';
+import type { Style } from '../../common/print/paint.ts';
+import { jsonLine, printable } from '../../common/print/printable.ts';
+import { cell, table } from '../../common/print/table.ts';
+import { SUMMARIES } from '../../summaries.ts';
 import { gapText } from './coverage-text.ts';
 import { type Coverage, fetchCoverage } from './fetch-coverage.ts';
 

@@ -1,7 +1,7 @@
 // What the parts of `vedette prometheus compare` share.
-import type { Millis } from '../../../core/ids.ts';
-import { promqlNumber } from '../../../core/promql/literals.ts';
-import { labelsText } from '../../../core/promql/samples.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { promqlNumber } from '../../../core/data/promql/literals.ts';
+import { labelsText } from '../../../core/data/promql/samples.ts';
 import type { Api, Labels, Prometheus } from '../systems.ts';
 
 export interface Systems {

@@ -1,9 +1,9 @@
 // Compares the old data: `up` of each job over the whole time, and every sample of some ranges.
-import { cached } from '../../../core/cached.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { countText, HOUR_MS, MINUTE_MS } from '../../../core/units.ts';
-import { hint } from '../../common/process.ts';
+import { cached } from '../../../core/base/cached.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { countText, HOUR_MS, MINUTE_MS } from '../../../core/base/text/units.ts';
+import { hint } from '../../common/process/process.ts';
 import type { Range } from '../import-checks.ts';
 import { isWithin, LOOKBACK_MS, ownScrapes, targetOf } from '../own-scrapes.ts';
 import { countSamples, type ResultSeries, samplesOf } from '../systems.ts';

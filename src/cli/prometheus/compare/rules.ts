@@ -1,10 +1,10 @@
 // Compares the rules of both systems, their results, and their alerts.
-import { cached } from '../../../core/cached.ts';
-import { describeError } from '../../../core/errors.ts';
-import { limits } from '../../../core/limits.ts';
-import { promqlNumber } from '../../../core/promql/literals.ts';
-import { labelsText } from '../../../core/promql/samples.ts';
-import { countText } from '../../../core/units.ts';
+import { cached } from '../../../core/base/cached.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { promqlNumber } from '../../../core/data/promql/literals.ts';
+import { labelsText } from '../../../core/data/promql/samples.ts';
+import { countText } from '../../../core/base/text/units.ts';
 import { targetOf } from '../own-scrapes.ts';
 import type { Api, Labels, ResultSeries } from '../systems.ts';
 import {

@@ -1,7 +1,7 @@
 // Compares what both systems scrape: their targets, and the series of each job.
-import type { Millis } from '../../../core/ids.ts';
-import { promqlDuration } from '../../../core/promql/literals.ts';
-import { countText, MINUTE_MS, shortList } from '../../../core/units.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { promqlDuration } from '../../../core/data/promql/literals.ts';
+import { countText, MINUTE_MS, shortList } from '../../../core/base/text/units.ts';
 import { targetOf } from '../own-scrapes.ts';
 import { type Api, type Labels, type Point, type Prometheus, samplesOf } from '../systems.ts';
 import { askBoth, type Findings, isAlertSeries, keyAmong, keyOf, noFindings, type Systems } from './comparison.ts';

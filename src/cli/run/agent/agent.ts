@@ -1,49 +1,49 @@
 import { readdirSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';
-import { hostFacts } from '../actors/agent/host/system.ts';
-import { type CounterFile, counterFileAt } from '../actors/agent/host/counter-file.ts';
-import { checkHostRoot } from '../actors/agent/host/host-root.ts';
-import type { LastWordsPorts } from '../actors/agent/last-words.ts';
-import { createProcCollector } from '../actors/agent/proc-collector.ts';
-import { openSchemaTable } from '../actors/agent/schema-table.ts';
-import type { ScraperPorts } from '../actors/agent/scrape/scraper.ts';
-import { createAgent } from '../actors/agent/agent.ts';
-import type { Watcher } from '../actors/agent/watcher.ts';
-import { isSystemError, isUnwritable, type Disk } from '../actors/stores/disk.ts';
-import { crc32c } from '../actors/stores/native-functions.ts';
-import { createNodeDisk } from '../actors/stores/node-disk.ts';
-import { hasRecords } from '../actors/stores/queue-files.ts';
-import { openQueue } from '../actors/stores/queue.ts';
-import { createWaitingDisk } from '../actors/stores/waiting-disk.ts';
-import { listSockets } from '../actors/transports/list-sockets.ts';
-import { isClockSynchronized, systemctl } from '../actors/transports/systemd.ts';
-import { describeError, invalidArgument } from '../core/errors.ts';
-import { checkHostLabels } from '../core/frame-check.ts';
-import { parseHostName } from '../core/ids.ts';
-import { limits } from '../core/limits.ts';
-import { splitSelectors } from '../core/names.ts';
-import { parseDuration } from '../core/units.ts';
-import { hasUnescapedLogin } from '../core/url-login.ts';
-import { containersFlag, startContainers, withContainers } from './common/containers.ts';
-import { type Command, type Flag, isOn, type Values } from './common/flags.ts';
-import { httpOptionsOf, scrapeHttpFlags } from './common/http-flags.ts';
-import { annotateFlag, changesOf } from './common/host-changes.ts';
-import { hostLabels } from './common/host-labels.ts';
-import { kubernetesNodeFlag, ownNodeOf } from './common/kubernetes-node.ts';
-import { logFlags, logsOf } from './common/logs.ts';
-import { nodeMetricsFlags, nodeMetricsFrom } from './common/node-metrics.ts';
-import { keepOwnList } from './common/own-list.ts';
-import { ownPagesFlags, ownPagesOf } from './common/own-pages.ts';
-import { scrapeConfigFlags, scrapeConfigOf, scrapeGroupOf } from './common/scrape-config.ts';
-import { serviceFlags, servicesFlag, servicesOf } from './common/services.ts';
-import { reporterFlags, runReporter } from './common/reporter.ts';
-import { fail, reloadOnHangUp } from './common/process.ts';
-import { protectData } from './common/protect-data.ts';
-import { keepHeapSmall } from './common/small-heap.ts';
-import { watchFlag, withWatched } from './common/watch.ts';
-import { isInstalledAs } from './install/paths.ts';
-import { SUMMARIES } from './summaries.ts';
+import { hostFacts } from '../../../actors/agent/watch/host/system.ts';
+import { type CounterFile, counterFileAt } from '../../../actors/agent/watch/host/counter-file.ts';
+import { checkHostRoot } from '../../../actors/agent/watch/host/host-root.ts';
+import type { LastWordsPorts } from '../../../actors/agent/watch/last-words.ts';
+import { createProcCollector } from '../../../actors/agent/proc-collector.ts';
+import { openSchemaTable } from '../../../actors/agent/schema-table.ts';
+import type { ScraperPorts } from '../../../actors/agent/watch/scrape/scraper.ts';
+import { createAgent } from '../../../actors/agent/agent.ts';
+import type { Watcher } from '../../../actors/agent/watch/watcher.ts';
+import { isSystemError, isUnwritable, type Disk } from '../../../actors/base/stores/disk/disk.ts';
+import { crc32c } from '../../../actors/base/stores/native-functions.ts';
+import { createNodeDisk } from '../../../actors/base/stores/disk/node-disk.ts';
+import { hasRecords } from '../../../actors/base/stores/queue/queue-files.ts';
+import { openQueue } from '../../../actors/base/stores/queue/queue.ts';
+import { createWaitingDisk } from '../../../actors/base/stores/disk/waiting-disk.ts';
+import { listSockets } from '../../../actors/transports/host/list-sockets.ts';
+import { isClockSynchronized, systemctl } from '../../../actors/transports/host/systemd.ts';
+import { describeError, invalidArgument } from '../../../core/base/errors.ts';
+import { checkHostLabels } from '../../../core/data/model/frame-check.ts';
+import { parseHostName } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { splitSelectors } from '../../../core/data/model/names.ts';
+import { parseDuration } from '../../../core/base/text/units.ts';
+import { hasUnescapedLogin } from '../../../core/base/net/url-login.ts';
+import { containersFlag, startContainers, withContainers } from './containers.ts';
+import { type Command, type Flag, isOn, type Values } from '../../common/flags.ts';
+import { httpOptionsOf, scrapeHttpFlags } from '../../common/http-flags.ts';
+import { annotateFlag, changesOf } from './host-changes.ts';
+import { hostLabels } from './host-labels.ts';
+import { kubernetesNodeFlag, ownNodeOf } from './kubernetes-node.ts';
+import { logFlags, logsOf } from './logs.ts';
+import { nodeMetricsFlags, nodeMetricsFrom } from './node-metrics.ts';
+import { keepOwnList } from './own-list.ts';
+import { ownPagesFlags, ownPagesOf } from './own-pages.ts';
+import { scrapeConfigFlags, scrapeConfigOf, scrapeGroupOf } from './scrape-config.ts';
+import { serviceFlags, servicesFlag, servicesOf } from './services.ts';
+import { reporterFlags, runReporter } from './reporter.ts';
+import { fail, reloadOnHangUp } from '../../common/process/process.ts';
+import { protectData } from '../../common/process/protect-data.ts';
+import { keepHeapSmall } from './small-heap.ts';
+import { watchFlag, withWatched } from './watch.ts';
+import { isInstalledAs } from '../../install/paths.ts';
+import { SUMMARIES } from '../../summaries.ts';
 
 export const scrapeFlag: Flag = {
   value: 'NAME=URL',
@@ -143,8 +143,8 @@ async function runAgent(values: Values): Promise<number> {
   const checks = values.switch('run-checks') ? await loadChecks() : null;
   const journal = values.switch('journal') ? await loadJournal() : null;
   const startLogs = await logsOf(values);
-  const tls = values.switch('certificates') ? await import('../actors/transports/served-certificate.ts') : null;
-  const counting = values.switch('count-logs') ? await import('./common/log-counts.ts') : null;
+  const tls = values.switch('certificates') ? await import('../../../actors/transports/served-certificate.ts') : null;
+  const counting = values.switch('count-logs') ? await import('./log-counts.ts') : null;
   return runReporter(`agent ${hostId}`, values, (ports) => {
     const { clock, warn, inspector } = ports;
     // With many targets, the heap is large and V8 collects it by itself. A forced collection would pause the agent for seconds.
@@ -292,16 +292,16 @@ function checkTextfiles(directory: string): void {
 export const reportsPrograms = (values: Values): boolean => isOn(values, 'programs');
 
 async function loadChecks() {
-  const { startCheckRunner } = await import('../actors/checks/runner.ts');
-  const { createNodeProbe } = await import('../actors/transports/probes/node-probe.ts');
+  const { startCheckRunner } = await import('../../../actors/agent/watch/checks/runner.ts');
+  const { createNodeProbe } = await import('../../../actors/transports/probes/node-probe.ts');
   return { startCheckRunner, probe: createNodeProbe() };
 }
 
 async function loadJournal() {
-  const { startLastWords } = await import('../actors/agent/last-words.ts');
-  const { watchErrors } = await import('../actors/agent/units/watch-errors.ts');
+  const { startLastWords } = await import('../../../actors/agent/watch/last-words.ts');
+  const { watchErrors } = await import('../../../actors/agent/watch/units/watch-errors.ts');
   const { createJournalctl, createJournalFollower, createQuickJournalctl } = await import(
-    '../actors/transports/journalctl.ts'
+    '../../../actors/transports/host/journalctl.ts'
   );
   return {
     start: (ports: Omit<LastWordsPorts, 'journalctl'>) => startLastWords({ ...ports, journalctl: createJournalctl() }),
@@ -312,9 +312,9 @@ async function loadJournal() {
 }
 
 async function loadScraping() {
-  const { startScraper } = await import('../actors/agent/scrape/scraper.ts');
-  const { fetchPage } = await import('../actors/transports/fetch-page.ts');
-  const { withTargetSync } = await import('../actors/agent/scrape/target-sync.ts');
+  const { startScraper } = await import('../../../actors/agent/watch/scrape/scraper.ts');
+  const { fetchPage } = await import('../../../actors/transports/fetch-page.ts');
+  const { withTargetSync } = await import('../../../actors/agent/watch/scrape/target-sync.ts');
   type Ports = Parameters<typeof withTargetSync>[0] & Omit<ScraperPorts, 'fetchPage'>;
   return {
     start: (options: ReturnType<typeof httpOptionsOf>, ports: Ports) =>

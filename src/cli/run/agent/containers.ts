@@ -1,14 +1,14 @@
 // Connects an agent to the container engines of its host.
-import type { AgentServices } from '../../actors/agent/agent.ts';
-import { type ContainerPorts, type ContainerWatcher, watchEngines } from '../../actors/agent/containers/containers.ts';
-import { withUnwatched } from '../../actors/agent/containers/unwatched-services.ts';
-import { countUnwatched } from '../../actors/agent/containers/unwatched.ts';
-import { counterFileAt } from '../../actors/agent/host/counter-file.ts';
-import { readWord } from '../../actors/agent/host/files.ts';
-import { runOf } from '../../actors/agent/units/runs.ts';
-import { findEngine, startOf } from '../../actors/transports/containers/find-engine.ts';
-import { isInstalledAs } from '../install/paths.ts';
-import type { Flag, Values } from './flags.ts';
+import type { AgentServices } from '../../../actors/agent/agent.ts';
+import { type ContainerPorts, type ContainerWatcher, watchEngines } from '../../../actors/agent/watch/containers/containers.ts';
+import { withUnwatched } from '../../../actors/agent/watch/containers/unwatched-services.ts';
+import { countUnwatched } from '../../../actors/agent/watch/containers/unwatched.ts';
+import { counterFileAt } from '../../../actors/agent/watch/host/counter-file.ts';
+import { readWord } from '../../../actors/agent/watch/host/files.ts';
+import { runOf } from '../../../actors/agent/watch/units/runs.ts';
+import { findEngine, startOf } from '../../../actors/transports/containers/find-engine.ts';
+import { isInstalledAs } from '../../install/paths.ts';
+import type { Flag, Values } from '../../common/flags.ts';
 
 export const containersFlag: Flag = {
   value: 'on|off',

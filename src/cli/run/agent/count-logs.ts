@@ -1,29 +1,29 @@
 // `vedette count-logs`: the part of an agent that reads logs (agent/log-counts). Its unit is in install/relays.ts.
 import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
-import type { Engine } from '../actors/agent/containers/engine.ts';
-import { countLogs, type Report } from '../actors/agent/log-counts/count-logs.ts';
+import type { Engine } from '../../../actors/agent/watch/containers/engine.ts';
+import { countLogs, type Report } from '../../../actors/agent/watch/log-counts/count-logs.ts';
 import {
   ENGINE_SOCKETS,
   findEngine,
   LOGS_RELAY_SOCKET,
   relaySocket,
-} from '../actors/transports/containers/find-engine.ts';
-import { createJournalFollower } from '../actors/transports/journalctl.ts';
-import { limits } from '../core/limits.ts';
-import { createFailureCounter } from '../core/log-failures/failure-counter.ts';
-import { createRequestCounter } from '../core/sites/request-counter.ts';
-import { createRealClock } from '../streams/real-clock.ts';
-import { type Command, isOn } from './common/flags.ts';
-import { jsonLine } from './common/printable.ts';
-import { fail, randomName, stopSignal } from './common/process.ts';
-import { keepHeapSmall } from './common/small-heap.ts';
-import { LOG_COUNTS_FILE } from './install/paths.ts';
-import { SUMMARIES } from './summaries.ts';
+} from '../../../actors/transports/containers/find-engine.ts';
+import { createJournalFollower } from '../../../actors/transports/host/journalctl.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { createFailureCounter } from '../../../core/host/log-failures/failure-counter.ts';
+import { createRequestCounter } from '../../../core/host/sites/request-counter.ts';
+import { createRealClock } from '../../../streams/time/real-clock.ts';
+import { type Command, isOn } from '../../common/flags.ts';
+import { jsonLine } from '../../common/print/printable.ts';
+import { fail, randomName, stopSignal } from '../../common/process/process.ts';
+import { keepHeapSmall } from './small-heap.ts';
+import { LOG_COUNTS_FILE } from '../../install/paths.ts';
+import { SUMMARIES } from '../../summaries.ts';
 
 async function findRelay(): Promise<Engine | null> {
   if (!existsSync(relaySocket('docker'))) return null;
-  const { askRelay } = await import('../actors/transports/containers/relay.ts');
+  const { askRelay } = await import('../../../actors/transports/containers/relay.ts');
   return askRelay(LOGS_RELAY_SOCKET, ENGINE_SOCKETS.docker);
 }
 

@@ -1,18 +1,18 @@
 // `vedette engine-relay`: the service through which an installed agent asks Docker or Podman (transports/containers/relay.ts).
 import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { askEngine } from '../actors/transports/containers/docker-engine.ts';
-import { ENGINE_SOCKETS, LOGS_RELAY_SOCKET, relaySocket } from '../actors/transports/containers/find-engine.ts';
-import { serveRelay } from '../actors/transports/containers/relay.ts';
-import { RUNTIMES } from '../core/containers/container.ts';
-import { invalidArgument } from '../core/errors.ts';
-import { createRealClock } from '../streams/real-clock.ts';
-import type { Command } from './common/flags.ts';
-import { say } from './common/log.ts';
-import { allowedLogs, logsFlag } from './common/logs.ts';
-import { stopSignal } from './common/process.ts';
-import { keepHeapSmall } from './common/small-heap.ts';
-import { SUMMARIES } from './summaries.ts';
+import { askEngine } from '../../../actors/transports/containers/docker-engine.ts';
+import { ENGINE_SOCKETS, LOGS_RELAY_SOCKET, relaySocket } from '../../../actors/transports/containers/find-engine.ts';
+import { serveRelay } from '../../../actors/transports/containers/relay.ts';
+import { RUNTIMES } from '../../../core/host/containers/container.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { createRealClock } from '../../../streams/time/real-clock.ts';
+import type { Command } from '../../common/flags.ts';
+import { say } from '../../common/process/log.ts';
+import { allowedLogs, logsFlag } from './logs.ts';
+import { stopSignal } from '../../common/process/process.ts';
+import { keepHeapSmall } from './small-heap.ts';
+import { SUMMARIES } from '../../summaries.ts';
 
 export const engineRelayCommand: Command = {
   name: 'engine-relay',

@@ -1,8 +1,8 @@
 // Connects an agent to what tells it about the changes of its host.
-import { annotateChanges, type ChangePorts } from '../../actors/agent/changes/annotate-changes.ts';
-import { counterFileAt } from '../../actors/agent/host/counter-file.ts';
-import { rpm } from '../../actors/transports/rpm.ts';
-import { type Flag, isOn, type Values } from './flags.ts';
+import { annotateChanges, type ChangePorts } from '../../../actors/agent/watch/changes/annotate-changes.ts';
+import { counterFileAt } from '../../../actors/agent/watch/host/counter-file.ts';
+import { rpm } from '../../../actors/transports/host/rpm.ts';
+import { type Flag, isOn, type Values } from '../../common/flags.ts';
 
 export const annotateFlag: Flag = {
   value: 'on|off',

@@ -1,6 +1,6 @@
 // Parses the flag --label.
-import { invalidArgument } from '../../core/errors.ts';
-import { warn } from './log.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { warn } from '../../common/process/log.ts';
 
 /** A label ends at a comma that another `name=` follows, unless that comma is in quotes or braces. */
 const LABEL = /[\s,]*([^=,]+)=\s*(?:"([^"]*,[^"]*)"|((?:\{[^{}]*\}|[^])*?))\s*(?:,(?=[\s,]*[^=,]+=)|,*$)/y;

@@ -1,8 +1,8 @@
 // The flag --kubernetes-node. The code for it is loaded on demand, because most agents have none.
-import type { ReporterPorts } from '../../actors/agent/broker-link.ts';
-import type { OwnNode } from '../../actors/agent/kubernetes/own-node.ts';
-import { invalidArgument } from '../../core/errors.ts';
-import type { Flag, Values } from './flags.ts';
+import type { ReporterPorts } from '../../../actors/agent/link/broker-link.ts';
+import type { OwnNode } from '../../../actors/agent/watch/kubernetes/own-node.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import type { Flag, Values } from '../../common/flags.ts';
 
 export const kubernetesNodeFlag: Flag = {
   value: 'NAME',
@@ -18,8 +18,8 @@ export async function ownNodeOf(values: Values): Promise<((ports: ReporterPorts)
       'kubernetes-node',
       `--kubernetes-node must be a name that "kubectl get nodes" prints, not ${JSON.stringify(name)}`,
     );
-  const { watchOwnNode } = await import('../../actors/agent/kubernetes/own-node.ts');
-  const { fetchPage } = await import('../../actors/transports/fetch-page.ts');
-  const { nodeConfigFiles: files } = await import('../../actors/transports/scrape-world.ts');
+  const { watchOwnNode } = await import('../../../actors/agent/watch/kubernetes/own-node.ts');
+  const { fetchPage } = await import('../../../actors/transports/fetch-page.ts');
+  const { nodeConfigFiles: files } = await import('../../../actors/transports/scrape-world.ts');
   return (ports) => watchOwnNode(name, { ...ports, files, fetchPage, environment: process.env });
 }

@@ -1,15 +1,15 @@
 // Connects an agent with --count-logs to `vedette count-logs`: to the installed service, or else to a child with the agent's own rights.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import type { CounterFile } from '../../actors/agent/host/counter-file.ts';
-import { readText } from '../../actors/agent/host/files.ts';
-import { watchCounts } from '../../actors/agent/log-counts/watch-counts.ts';
-import { watchLogFailures } from '../../actors/agent/log-failures/watch-log-failures.ts';
-import { watchSites } from '../../actors/agent/sites/watch-sites.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { isInstalledAs, LOG_COUNTS_FILE, LOGS_UNIT } from '../install/paths.ts';
-import type { Values } from './flags.ts';
+import type { CounterFile } from '../../../actors/agent/watch/host/counter-file.ts';
+import { readText } from '../../../actors/agent/watch/host/files.ts';
+import { watchCounts } from '../../../actors/agent/watch/log-counts/watch-counts.ts';
+import { watchLogFailures } from '../../../actors/agent/watch/log-failures/watch-log-failures.ts';
+import { watchSites } from '../../../actors/agent/watch/sites/watch-sites.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { isInstalledAs, LOG_COUNTS_FILE, LOGS_UNIT } from '../../install/paths.ts';
+import type { Values } from '../../common/flags.ts';
 
 interface Ports {
   readonly clock: Clock;

@@ -1,12 +1,12 @@
 // Connects an agent with --logs to the logs of its host. The code that reads them is loaded only then.
-import type { SearchLogs } from '../../actors/agent/logs/answer-searches.ts';
-import type { LogPorts } from '../../actors/agent/logs/read-logs.ts';
-import type { Watcher } from '../../actors/agent/watcher.ts';
-import { describeError, invalidArgument } from '../../core/errors.ts';
-import { parseNames } from '../../core/log-search/scope.ts';
-import type { Flag, Flags, Values } from './flags.ts';
-import { readTextFile } from './read-file.ts';
-import { readYaml } from './yaml.ts';
+import type { SearchLogs } from '../../../actors/agent/watch/logs/answer-searches.ts';
+import type { LogPorts } from '../../../actors/agent/watch/logs/read-logs.ts';
+import type { Watcher } from '../../../actors/agent/watch/watcher.ts';
+import { describeError, invalidArgument } from '../../../core/base/errors.ts';
+import { parseNames } from '../../../core/host/log-search/scope.ts';
+import type { Flag, Flags, Values } from '../../common/flags.ts';
+import { readTextFile } from '../../common/files/read-file.ts';
+import { readYaml } from '../../common/files/yaml.ts';
 
 export const logsFlag: Flag = {
   value: 'PATTERN',
@@ -31,8 +31,8 @@ type StartLogs = (ports: Pick<LogPorts, 'clock' | 'containerLogs'> & { readonly 
 };
 
 async function loadCounter(path: string, allowed: readonly string[]) {
-  const { parsePatterns } = await import('../../core/log-search/patterns.ts');
-  const { countPatterns } = await import('../../actors/agent/logs/count-patterns.ts');
+  const { parsePatterns } = await import('../../../core/host/log-search/patterns.ts');
+  const { countPatterns } = await import('../../../actors/agent/watch/logs/count-patterns.ts');
   const text = readTextFile(path, 'log-patterns');
   try {
     const patterns = parsePatterns(readYaml(text) ?? {}, allowed);
@@ -54,8 +54,8 @@ export async function logsOf(values: Values): Promise<StartLogs | null> {
       "--log-patterns reads only what --logs allows. Add --logs '*', or name units",
     );
   if (allowed.length === 0) return null;
-  const { answerSearches } = await import('../../actors/agent/logs/answer-searches.ts');
-  const { createJournalStream } = await import('../../actors/transports/journalctl.ts');
+  const { answerSearches } = await import('../../../actors/agent/watch/logs/answer-searches.ts');
+  const { createJournalStream } = await import('../../../actors/transports/host/journalctl.ts');
   const startCounter = path === '' ? null : await loadCounter(path, allowed);
   return (ports) => {
     const all = { ...ports, allowed, streamJournal: createJournalStream() };

@@ -1,16 +1,16 @@
 // The flags about node_exporter. Their code is loaded only with one of them.
 import { resolve } from 'node:path';
-import type { NodePagePorts } from '../../actors/agent/node-metrics/node-page.ts';
-import type { HasExporter } from '../../actors/agent/node-metrics/prefer-exporter.ts';
-import { createProblemLog } from '../../actors/agent/problem-log.ts';
-import type { NodeMetrics } from '../../actors/agent/scrape/scraper.ts';
-import type { Watcher } from '../../actors/agent/watcher.ts';
-import { isolatedReads } from '../../actors/stores/isolated-reads.ts';
-import { nativeKernelClock } from '../../actors/stores/native-functions.ts';
-import { parseAddress } from '../../core/units.ts';
-import { createPace } from '../../streams/run-work.ts';
-import type { Flags, Values } from './flags.ts';
-import { programVersion } from './process.ts';
+import type { NodePagePorts } from '../../../actors/agent/watch/node-metrics/node-page.ts';
+import type { HasExporter } from '../../../actors/agent/watch/node-metrics/prefer-exporter.ts';
+import { createProblemLog } from '../../../streams/problem-log.ts';
+import type { NodeMetrics } from '../../../actors/agent/watch/scrape/scraper.ts';
+import type { Watcher } from '../../../actors/agent/watch/watcher.ts';
+import { isolatedReads } from '../../../actors/base/stores/disk/isolated-reads.ts';
+import { nativeKernelClock } from '../../../actors/base/stores/native-functions.ts';
+import { parseAddress } from '../../../core/base/text/units.ts';
+import { createPace } from '../../../streams/run-work.ts';
+import type { Flags, Values } from '../../common/flags.ts';
+import { programVersion } from '../../common/process/process.ts';
 import { checkAddress } from './reporter.ts';
 
 export const nodeMetricsFlags: Flags = {
@@ -42,13 +42,13 @@ export async function nodeMetricsFrom(
   if (address !== null) checkAddress(values, 'node-metrics-listen', address);
   else if (!values.switch('node-metrics')) {
     if (!values.switch('prefer-exporter')) return null;
-    const { preferExporter } = await import('../../actors/agent/node-metrics/prefer-exporter.ts');
+    const { preferExporter } = await import('../../../actors/agent/watch/node-metrics/prefer-exporter.ts');
     return { isScraped: false, start: ({ hostId, root }) => ({ ...preferExporter(hostId, root), server: null }) };
   }
-  const { createNodePage } = await import('../../actors/agent/node-metrics/node-page.ts');
-  const { nodeMetricsOf } = await import('../../actors/agent/node-metrics/node-target.ts');
-  const { servePage } = await import('../../actors/transports/serve-page.ts');
-  const { strictLines, textfilePage } = await import('../../actors/agent/scrape/textfiles.ts');
+  const { createNodePage } = await import('../../../actors/agent/watch/node-metrics/node-page.ts');
+  const { nodeMetricsOf } = await import('../../../actors/agent/watch/node-metrics/node-target.ts');
+  const { servePage } = await import('../../../actors/transports/http/serve-page.ts');
+  const { strictLines, textfilePage } = await import('../../../actors/agent/watch/scrape/textfiles.ts');
   const textfile = values.optional('textfile');
   function start({ root = '', listContainers = async () => [], ...ports }: Ports): Started {
     const { hostId, clock } = ports;

@@ -1,11 +1,11 @@
 // An installed agent keeps the list of its services in a file, for the commands of its host. Its token may not ask the brokers for that list.
 import { closeSync, constants, existsSync, openSync, readSync, renameSync, writeFileSync } from 'node:fs';
-import type { AgentServices } from '../../actors/agent/agent.ts';
-import { limits } from '../../core/limits.ts';
-import { type HostService, servicesFromProto } from '../../core/services/host-service.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { repeat } from '../../streams/repeat.ts';
-import { COMMAND_LINK } from '../install/paths.ts';
+import type { AgentServices } from '../../../actors/agent/agent.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { type HostService, servicesFromProto } from '../../../core/data/model/host-service.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
+import { COMMAND_LINK } from '../../install/paths.ts';
 
 /** The services at which `vedette services connect` can act. */
 export const CONNECTABLE = ['postgresql', 'mysql', 'redis', 'nginx'] as const;

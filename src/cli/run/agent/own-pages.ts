@@ -1,16 +1,16 @@
 // The flags --scripts and --disks. Each is one more page for the scraper, and its code is loaded only when it is used.
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { AgentScraper } from '../../actors/agent/agent.ts';
-import { ANY_BOOT, counterFileAt } from '../../actors/agent/host/counter-file.ts';
-import type { ScraperPorts } from '../../actors/agent/scrape/scraper.ts';
-import { invalidArgument } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import { repeat } from '../../streams/repeat.ts';
-import { DISKS_FILE } from '../install/paths.ts';
-import type { Flags, Values } from './flags.ts';
-import { fail } from './process.ts';
+import type { AgentScraper } from '../../../actors/agent/agent.ts';
+import { ANY_BOOT, counterFileAt } from '../../../actors/agent/watch/host/counter-file.ts';
+import type { ScraperPorts } from '../../../actors/agent/watch/scrape/scraper.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import type { Clock, Timer } from '../../../streams/time/clock.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
+import { DISKS_FILE } from '../../install/paths.ts';
+import type { Flags, Values } from '../../common/flags.ts';
+import { fail } from '../../common/process/process.ts';
 
 export const ownPagesFlags: Flags = {
   scripts: { value: 'FILE', help: "run the commands in this file as Nagios's plugins, and alert when they fail" },
@@ -86,7 +86,7 @@ export async function ownPagesOf(values: Values, targets: readonly { readonly jo
         const scripts = startScripts?.({ clock, warn, file: counterFileAt(`${directory}/scripts`, { mayWrite }) });
         if (scripts !== undefined) add({ ...scripts, job: SCRIPTS_JOB });
         const waiting = whenFileExists(disksFile, clock, async (file) => {
-          const { disksPage } = await import('../../actors/agent/disks/disks-page.ts');
+          const { disksPage } = await import('../../../actors/agent/watch/disks/disks-page.ts');
           return () => add({ ...disksPage(file, clock), job: DISKS_JOB });
         });
         return () => {

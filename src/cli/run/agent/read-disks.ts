@@ -1,16 +1,16 @@
 // `vedette read-disks`: the part of an installed agent that needs root. Its timer is in install/disks-timer.ts.
 import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { type DiskPorts, readDisks } from '../actors/agent/disks/read-disks.ts';
-import { readText } from '../actors/agent/host/files.ts';
-import { runProgram } from '../actors/transports/run-program.ts';
-import { type KnownDisk, savedDisks } from '../core/disks/known-disks.ts';
-import { limits } from '../core/limits.ts';
-import { createRealClock } from '../streams/real-clock.ts';
-import type { Command } from './common/flags.ts';
-import { say, warn } from './common/log.ts';
-import { DISKS_FILE } from './install/paths.ts';
-import { SUMMARIES } from './summaries.ts';
+import { type DiskPorts, readDisks } from '../../../actors/agent/watch/disks/read-disks.ts';
+import { readText } from '../../../actors/agent/watch/host/files.ts';
+import { runProgram } from '../../../actors/transports/host/run-program.ts';
+import { type KnownDisk, savedDisks } from '../../../core/host/disks/known-disks.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { createRealClock } from '../../../streams/time/real-clock.ts';
+import type { Command } from '../../common/flags.ts';
+import { say, warn } from '../../common/process/log.ts';
+import { DISKS_FILE } from '../../install/paths.ts';
+import { SUMMARIES } from '../../summaries.ts';
 
 const run: DiskPorts['run'] = (command, signal) =>
   runProgram(command, { directory: '/', bytesMax: limits.disks.answerBytesMax, signal }).catch((error: unknown) => {

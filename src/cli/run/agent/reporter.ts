@@ -1,22 +1,22 @@
-import { agentMetrics, type ReporterStatus } from '../../actors/agent/agent-metrics.ts';
-import type { ReporterPorts } from '../../actors/agent/broker-link.ts';
-import { metricsText } from '../../actors/api/metrics-text.ts';
-import type { MonitorClient } from '../../actors/api/monitor-client.ts';
-import { agentChannelOptions, createMonitorClients } from '../../actors/transports/grpc/grpc-client.ts';
-import type { HttpServer } from '../../actors/transports/http-server.ts';
-import { describeError, invalidArgument, VedetteError } from '../../core/errors.ts';
-import type { AgentId } from '../../core/ids.ts';
-import { parseAddress, parseAddresses, splitAddress } from '../../core/units.ts';
-import { createInspector } from '../../streams/inspector.ts';
-import { createRandom } from '../../streams/random.ts';
-import { createRealClock } from '../../streams/real-clock.ts';
-import { isInstalledAs } from '../install/paths.ts';
-import { isLocal, insecureFlag } from './check-exposure.ts';
-import { credentialFlags, credentialsOf } from './connect.ts';
-import { checkFlag, type Flags, seedBrokersFlag, type Values } from './flags.ts';
-import { logFormatFlag, say, warn } from './log.ts';
-import { announce, processFigures, programVersion, randomName, stopSignal } from './process.ts';
-import { feedWatchdog } from './watchdog.ts';
+import { agentMetrics, type ReporterStatus } from '../../../actors/agent/agent-metrics.ts';
+import type { ReporterPorts } from '../../../actors/agent/link/broker-link.ts';
+import { metricsText } from '../../../actors/base/api/metrics-text.ts';
+import type { MonitorClient } from '../../../actors/base/api/monitor-client.ts';
+import { agentChannelOptions, createMonitorClients } from '../../../actors/transports/grpc/grpc-client.ts';
+import type { HttpServer } from '../../../actors/transports/http/http-server.ts';
+import { describeError, invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import type { AgentId } from '../../../core/base/ids.ts';
+import { parseAddress, parseAddresses, splitAddress } from '../../../core/base/text/units.ts';
+import { createInspector } from '../../../streams/charts/inspector.ts';
+import { createRandom } from '../../../streams/random.ts';
+import { createRealClock } from '../../../streams/time/real-clock.ts';
+import { isInstalledAs } from '../../install/paths.ts';
+import { isLocal, insecureFlag } from '../../common/process/check-exposure.ts';
+import { credentialFlags, credentialsOf } from '../../common/connect.ts';
+import { checkFlag, type Flags, seedBrokersFlag, type Values } from '../../common/flags.ts';
+import { logFormatFlag, say, warn } from '../../common/process/log.ts';
+import { announce, processFigures, programVersion, randomName, stopSignal } from '../../common/process/process.ts';
+import { feedWatchdog } from '../../common/process/watchdog.ts';
 
 /** Flags of an agent and of a fleet. */
 export const reporterFlags: Flags = {
@@ -85,8 +85,8 @@ export function checkAddress(values: Values, flag: string, address: string): voi
 /** Returns null if the server cannot start, because a port that is in use must not keep an agent from sampling. */
 async function serveMetrics(address: string, reporter: Reporter): Promise<HttpServer | null> {
   // Loaded on demand: most agents serve nothing, and save 10 MB.
-  const { startHttpServer } = await import('../../actors/transports/http-server.ts');
-  const { commonRoutes } = await import('../../actors/api/common-routes.ts');
+  const { startHttpServer } = await import('../../../actors/transports/http/http-server.ts');
+  const { commonRoutes } = await import('../../../actors/base/api/common-routes.ts');
   const routes = commonRoutes(() => metricsText(agentMetrics(reporter.status, processFigures())));
   return startHttpServer({ address, routes }).catch((error: unknown) => {
     warn(`there is no /metrics: ${describeError(error)}`);

@@ -1,13 +1,13 @@
 // The flag --scrape-config. The code for it is loaded on demand, because most agents have none.
 import { resolve } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
-import type { ConfigFile, ConfigPorts } from '../../actors/agent/scrape/config-ports.ts';
-import type { ConfigTargets } from '../../actors/agent/scrape/config-targets.ts';
-import type { ScrapedTarget } from '../../actors/agent/scrape/running-target.ts';
-import { invalidArgument } from '../../core/errors.ts';
-import { checkGroupName } from '../../core/scrape-targets/owner.ts';
-import type { Flag, Flags, Values } from './flags.ts';
-import { mountedFiles, mountFlag, mountsOf } from './mounts.ts';
+import type { ConfigFile, ConfigPorts } from '../../../actors/agent/watch/scrape/config-ports.ts';
+import type { ConfigTargets } from '../../../actors/agent/watch/scrape/config-targets.ts';
+import type { ScrapedTarget } from '../../../actors/agent/watch/scrape/running-target.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { checkGroupName } from '../../../core/host/scrape-targets/owner.ts';
+import type { Flag, Flags, Values } from '../../common/flags.ts';
+import { mountedFiles, mountFlag, mountsOf } from '../../common/files/mounts.ts';
 
 export const prometheusVersionFlag: Flag = {
   value: '2|3',
@@ -36,7 +36,7 @@ export async function configFileOf(path: string, values: Values): Promise<Config
   const version = values.text('prometheus-version');
   if (version !== '2' && version !== '3')
     throw invalidArgument('prometheus-version', `--prometheus-version must be 2 or 3, not ${JSON.stringify(version)}`);
-  const { nodeConfigFiles } = await import('../../actors/transports/scrape-world.ts');
+  const { nodeConfigFiles } = await import('../../../actors/transports/scrape-world.ts');
   const files = mountedFiles(mountsOf(values, 'scrape-mount'), nodeConfigFiles);
   return { path: resolve(path), version: version === '2' ? 2 : 3, environment: process.env, files };
 }
@@ -47,8 +47,8 @@ async function checkedFile(values: Values): Promise<ConfigFile | null> {
   if (path === undefined) return null;
   const file = await configFileOf(path, values);
   if (values.switch('scrape-config-may-fail')) return file;
-  const { loadConfig } = await import('../../actors/agent/scrape/load-config.ts');
-  const { findingText } = await import('../../core/scrape-targets/config-fields.ts');
+  const { loadConfig } = await import('../../../actors/agent/watch/scrape/load-config.ts');
+  const { findingText } = await import('../../../core/host/scrape-targets/config-fields.ts');
   const errors = (await loadConfig(file)).findings.filter(({ kind }) => kind === 'error');
   if (errors.length === 0) return file;
   throw invalidArgument('scrape-config', `--scrape-config: ${errors.slice(0, 10).map(findingText).join('\n')}`);
@@ -72,9 +72,9 @@ type Watch = (
 export async function scrapeConfigOf(values: Values): Promise<Watch | null> {
   const file = await checkedFile(values);
   if (file === null) return null;
-  const { watchConfig } = await import('../../actors/agent/scrape/config-targets.ts');
-  const { fetchPage } = await import('../../actors/transports/fetch-page.ts');
-  const { resolveDns } = await import('../../actors/transports/scrape-world.ts');
+  const { watchConfig } = await import('../../../actors/agent/watch/scrape/config-targets.ts');
+  const { fetchPage } = await import('../../../actors/transports/fetch-page.ts');
+  const { resolveDns } = await import('../../../actors/transports/scrape-world.ts');
   return (ports, changed) => {
     // bin/vedette starts an agent without optimized code, which is too slow for hundreds of targets. And V8 would collect the whole heap
     // each time it has grown by a tenth, although nearly all of it is known series.

@@ -2,17 +2,17 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { delimiter, dirname, resolve } from 'node:path';
-import { type ScriptPorts, startScripts } from '../../actors/agent/scripts/run-scripts.ts';
-import { type IsolatedRead, isolatedReads, PATHS_MAX } from '../../actors/stores/isolated-reads.ts';
-import { runProgram } from '../../actors/transports/run-program.ts';
-import { describeError, describeFileError, invalidArgument } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { UnsafeProgram } from '../../core/scripts/results.ts';
-import { parseScripts, type Script } from '../../core/scripts/script-file.ts';
-import { serviceUser } from '../install/unit.ts';
-import { warn } from './log.ts';
-import { readTextFile } from './read-file.ts';
-import { readYaml } from './yaml.ts';
+import { type ScriptPorts, startScripts } from '../../../actors/agent/watch/scripts/run-scripts.ts';
+import { type IsolatedRead, isolatedReads, PATHS_MAX } from '../../../actors/base/stores/disk/isolated-reads.ts';
+import { runProgram } from '../../../actors/transports/host/run-program.ts';
+import { describeError, describeFileError, invalidArgument } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { UnsafeProgram } from '../../../core/host/scripts/results.ts';
+import { parseScripts, type Script } from '../../../core/host/scripts/script-file.ts';
+import { serviceUser } from '../../install/unit.ts';
+import { warn } from '../../common/process/log.ts';
+import { readTextFile } from '../../common/files/read-file.ts';
+import { readYaml } from '../../common/files/yaml.ts';
 
 /** Only `check` refuses a program of another user. Plugins often belong to `nagios`, and an upgrade must not stop them. */
 type Purpose = 'run' | 'install' | 'check';

@@ -3,16 +3,16 @@ import { existsSync } from 'node:fs';
 import { hostname, networkInterfaces, userInfo } from 'node:os';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { KNOWN_SERVICES } from '../../actors/agent/services/known-services.ts';
-import type { RunningServicePorts } from '../../actors/agent/services/running-service.ts';
-import { type Services, type ServicesPorts, watchServices } from '../../actors/agent/services/watch-services.ts';
-import { packageRoot } from '../../actors/stores/package-root.ts';
-import { ss } from '../../actors/transports/systemd.ts';
-import { invalidArgument } from '../../core/errors.ts';
-import { isLoopbackHost } from '../../core/services/listeners.ts';
-import { parseServiceSettings } from '../../core/services/settings.ts';
-import { shellWord } from '../../core/services/shell.ts';
-import type { Flag, Flags, Values } from './flags.ts';
+import { KNOWN_SERVICES } from '../../../actors/agent/watch/services/known-services.ts';
+import type { RunningServicePorts } from '../../../actors/agent/watch/services/running-service.ts';
+import { type Services, type ServicesPorts, watchServices } from '../../../actors/agent/watch/services/watch-services.ts';
+import { packageRoot } from '../../../actors/base/stores/package-root.ts';
+import { ss } from '../../../actors/transports/host/systemd.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { isLoopbackHost } from '../../../core/host/services/listeners.ts';
+import { parseServiceSettings } from '../../../core/host/services/settings.ts';
+import { shellWord } from '../../../core/host/services/shell.ts';
+import type { Flag, Flags, Values } from '../../common/flags.ts';
 
 export const servicesFlag: Flag = {
   value: 'find|auto|off',
@@ -80,10 +80,10 @@ type Ports = Pick<RunningServicePorts, 'hostId' | 'clock' | 'warn' | 'intervalMs
   Pick<ServicesPorts, 'listContainers'>;
 
 async function loadReading(directory: string): Promise<(ports: Ports) => ServicesPorts['reading']> {
-  const { RunningService } = await import('../../actors/agent/services/running-service.ts');
-  const { rememberedIn } = await import('../../actors/agent/services/remembered.ts');
-  const { fetchPage } = await import('../../actors/transports/fetch-page.ts');
-  const { openLocalSocket: connect } = await import('../../actors/transports/local-socket.ts');
+  const { RunningService } = await import('../../../actors/agent/watch/services/running-service.ts');
+  const { rememberedIn } = await import('../../../actors/agent/watch/services/remembered.ts');
+  const { fetchPage } = await import('../../../actors/transports/fetch-page.ts');
+  const { openLocalSocket: connect } = await import('../../../actors/transports/host/local-socket.ts');
   const remembered = rememberedIn(directory);
   const more = { root: '', directory, remembered, fetchPage, connect, user: userName() };
   return (ports) => ({

@@ -1,6 +1,6 @@
 // An agent and its relays make so little garbage that V8 would collect it only every half hour.
-import type { Clock } from '../../streams/clock.ts';
-import { repeat } from '../../streams/repeat.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { repeat } from '../../../streams/time/repeat.ts';
 
 const COLLECT_EVERY_MS = 2 * 60_000;
 

@@ -1,7 +1,7 @@
 // The flag --watch, which gives other flags of the agent their defaults. An installation stores the choice and not these flags, so that `all`
 // grows with an upgrade.
-import { invalidArgument } from '../../core/errors.ts';
-import { type Flag, type Values, withDefaults } from './flags.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { type Flag, type Values, withDefaults } from '../../common/flags.ts';
 
 /** What `all` adds to `basic`. A flag belongs here only if it sends nothing but figures and names, and lets nobody reach more through the agent. */
 export const WATCHED_BY_ALL: readonly { readonly flag: string; readonly value: string; readonly what: string }[] = [

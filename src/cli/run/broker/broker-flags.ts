@@ -1,23 +1,23 @@
 // The flags of `vedette broker`, and the settings that follow from them.
-import { checkHold } from '../actors/control/feature-switch.ts';
-import { historyDirectories } from '../actors/history/shard-files.ts';
-import { checkRaftOptions } from '../actors/raft/options.ts';
-import type { Disk } from '../actors/stores/disk.ts';
-import { holdsIdentity, type Identity, readIdentity } from '../actors/stores/identity.ts';
-import { invalidArgument } from '../core/errors.ts';
-import type { BrokerId } from '../core/ids.ts';
-import { parseStorageUrl } from '../core/storage-url.ts';
-import { parseAddress, parseDuration, parseHostNames, splitAddress } from '../core/units.ts';
+import { checkHold } from '../../../actors/cluster/control/feature-switch.ts';
+import { historyDirectories } from '../../../actors/storage/history/files/shard-files.ts';
+import { checkRaftOptions } from '../../../actors/cluster/raft/options.ts';
+import type { Disk } from '../../../actors/base/stores/disk/disk.ts';
+import { holdsIdentity, type Identity, readIdentity } from '../../../actors/base/stores/identity.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import type { BrokerId } from '../../../core/base/ids.ts';
+import { parseStorageUrl } from '../../../core/base/net/storage-url.ts';
+import { parseAddress, parseDuration, parseHostNames, splitAddress } from '../../../core/base/text/units.ts';
 import { brokerIdOf, chooseStartMode } from './broker-start.ts';
-import { checkExposure, insecureFlag } from './common/check-exposure.ts';
-import { checkNames } from './common/check-names.ts';
-import { certsFlag, credentialsOf } from './common/connect.ts';
-import { checkFlag, type Command, publicHostFlag, storageFlag, type Values } from './common/flags.ts';
-import { logFormatFlag } from './common/log.ts';
-import { memoryBytesOf } from './common/memory-flag.ts';
-import { chooseParquet, parquetFlag } from './common/parquet-flag.ts';
-import { remoteWriteFlags, remoteWriteOf } from './common/remote-write.ts';
-import { retentionOf } from './common/retention.ts';
+import { checkExposure, insecureFlag } from '../../common/process/check-exposure.ts';
+import { checkNames } from '../../common/process/check-names.ts';
+import { certsFlag, credentialsOf } from '../../common/connect.ts';
+import { checkFlag, type Command, publicHostFlag, storageFlag, type Values } from '../../common/flags.ts';
+import { logFormatFlag } from '../../common/process/log.ts';
+import { memoryBytesOf } from './memory-flag.ts';
+import { chooseParquet, parquetFlag } from './parquet-flag.ts';
+import { remoteWriteFlags, remoteWriteOf } from './remote-write.ts';
+import { retentionOf } from './retention.ts';
 
 export const brokerFlags: Command['flags'] = {
   id: { value: 'ID', required: true, help: 'broker id' },

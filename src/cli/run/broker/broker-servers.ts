@@ -1,20 +1,20 @@
 // Opens a broker's two ports, gRPC and HTTP, behind one check of tokens.
-import type { Route } from '../actors/api/http-route.ts';
-import { route } from '../actors/api/route.ts';
-import { withOpenApi } from '../actors/api/served-routes.ts';
-import { brokerRoutes } from '../actors/broker/broker-routes.ts';
-import type { Broker } from '../actors/broker/broker.ts';
-import { signOnRoutes } from '../actors/sign-on/sign-on-routes.ts';
-import { type Audit, createGate } from '../actors/transports/access.ts';
-import type { createGrpcPeers } from '../actors/transports/grpc/grpc-peers.ts';
-import { startGrpcServer } from '../actors/transports/grpc/grpc-server.ts';
-import type { createGrpcSnapshots } from '../actors/transports/grpc/grpc-snapshots.ts';
-import { startHttpServer } from '../actors/transports/http-server.ts';
-import type { Clock } from '../streams/clock.ts';
-import type { Inspector } from '../streams/inspector.ts';
+import type { Route } from '../../../actors/base/api/http-route.ts';
+import { route } from '../../../actors/base/api/route.ts';
+import { withOpenApi } from '../../../actors/base/api/served-routes.ts';
+import { brokerRoutes } from '../../../actors/broker/broker-routes.ts';
+import type { Broker } from '../../../actors/broker/broker.ts';
+import { signOnRoutes } from '../../../actors/dashboard/sign-on/sign-on-routes.ts';
+import { type Audit, createGate } from '../../../actors/transports/access.ts';
+import type { createGrpcPeers } from '../../../actors/transports/grpc/grpc-peers.ts';
+import { startGrpcServer } from '../../../actors/transports/grpc/grpc-server.ts';
+import type { createGrpcSnapshots } from '../../../actors/transports/grpc/grpc-snapshots.ts';
+import { startHttpServer } from '../../../actors/transports/http/http-server.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import type { Inspector } from '../../../streams/charts/inspector.ts';
 import type { Settings } from './broker-flags.ts';
-import { warn } from './common/log.ts';
-import { programVersion } from './common/process.ts';
+import { warn } from '../../common/process/log.ts';
+import { programVersion } from '../../common/process/process.ts';
 
 interface ServerPorts {
   readonly clock: Clock;
@@ -25,7 +25,7 @@ interface ServerPorts {
   readonly faultRoutes: readonly Route[];
 }
 
-const loadOpenId = async () => (await import('../actors/transports/sign-on/openid.ts')).openId;
+const loadOpenId = async () => (await import('../../../actors/transports/sign-on/openid.ts')).openId;
 
 export async function startServers(
   broker: Broker,

@@ -1,20 +1,20 @@
 // Decides from the flags and the data directory whether a broker founds a cluster, joins one, or restarts.
 import { statSync } from 'node:fs';
-import { createAdminClient } from '../actors/transports/grpc/admin-client.ts';
-import { admissionFromProto } from '../actors/transports/grpc/admin-codec.ts';
-import type { Credentials } from '../actors/transports/credentials.ts';
-import { createMonitorClients } from '../actors/transports/grpc/grpc-client.ts';
-import { adminDefinition } from '../actors/transports/grpc/grpc-definitions.ts';
-import type { MemberAddress, NewBroker } from '../actors/api/admin-service.ts';
-import type { Identity, StartMode } from '../actors/stores/identity.ts';
-import { invalidArgument, VedetteError } from '../core/errors.ts';
-import { type BrokerId, type ClusterId, parseBrokerId } from '../core/ids.ts';
-import { parseAddresses, parseCount, parsePeers, parsePowerOfTwo } from '../core/units.ts';
-import { createRandom } from '../streams/random.ts';
-import { createRealClock } from '../streams/real-clock.ts';
-import type { Values } from './common/flags.ts';
-import { warn } from './common/log.ts';
-import { randomName } from './common/process.ts';
+import { createAdminClient } from '../../../actors/transports/grpc/admin-client.ts';
+import { admissionFromProto } from '../../../actors/transports/grpc/admin-codec.ts';
+import type { Credentials } from '../../../actors/transports/credentials.ts';
+import { createMonitorClients } from '../../../actors/transports/grpc/grpc-client.ts';
+import { adminDefinition } from '../../../actors/transports/grpc/grpc-definitions.ts';
+import type { MemberAddress, NewBroker } from '../../../actors/base/api/admin-service.ts';
+import type { Identity, StartMode } from '../../../actors/base/stores/identity.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { type BrokerId, type ClusterId, parseBrokerId } from '../../../core/base/ids.ts';
+import { parseAddresses, parseCount, parsePeers, parsePowerOfTwo } from '../../../core/base/text/units.ts';
+import { createRandom } from '../../../streams/random.ts';
+import { createRealClock } from '../../../streams/time/real-clock.ts';
+import type { Values } from '../../common/flags.ts';
+import { warn } from '../../common/process/log.ts';
+import { randomName } from '../../common/process/process.ts';
 
 export interface KnownDirectory {
   readonly directory: string;

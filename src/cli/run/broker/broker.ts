@@ -2,56 +2,56 @@
 import { randomBytes } from 'node:crypto';
 import { getHeapStatistics } from 'node:v8';
 import { filter, firstValueFrom, type Observable, take } from 'rxjs';
-import { openSchemaTable } from '../actors/agent/schema-table.ts';
-import { brokerMetrics, prometheusText } from '../actors/broker/broker-metrics.ts';
-import { createBroker } from '../actors/broker/create-broker.ts';
-import { reportOwnRows } from '../actors/broker/own-rows.ts';
-import { createThreadPool } from '../actors/compute/thread-pool.ts';
-import { blockTools } from '../actors/history/blocks/node-tools.ts';
-import { createHistoryStore } from '../actors/history/create-history-store.ts';
-import { createEngineClient } from '../actors/history/engine-client.ts';
-import { historyDirectories } from '../actors/history/shard-files.ts';
-import { openBrokerDirectory } from '../actors/stores/broker-directory.ts';
-import { openClockFile } from '../actors/stores/clock-file.ts';
-import { type Disk, isSystemError } from '../actors/stores/disk.ts';
-import { createFreeMemory } from '../actors/stores/free-memory.ts';
-import type { Identity } from '../actors/stores/identity.ts';
-import { crc32c, nativeReduce } from '../actors/stores/native-functions.ts';
-import { createNodeDisk } from '../actors/stores/node-disk.ts';
-import { openQueue } from '../actors/stores/queue.ts';
-import { openSnapshots } from '../actors/stores/snapshots.ts';
-import { createWaitingDisk } from '../actors/stores/waiting-disk.ts';
-import { engineProcesses } from '../actors/transports/engine-processes.ts';
-import { createMonitorClients } from '../actors/transports/grpc/grpc-client.ts';
-import { createGrpcPeers } from '../actors/transports/grpc/grpc-peers.ts';
-import { createGrpcSnapshots } from '../actors/transports/grpc/grpc-snapshots.ts';
-import { sendPulses } from '../actors/transports/grpc/pulses.ts';
-import { watchMainThread } from '../actors/transports/notifications/watch-main-thread.ts';
-import { reduce } from '../core/compute/reduce.ts';
-import { invalidArgument, VedetteError } from '../core/errors.ts';
-import type { ClusterId } from '../core/ids.ts';
-import { limits } from '../core/limits.ts';
-import { localAddress } from '../core/units.ts';
-import type { Clock } from '../streams/clock.ts';
-import { createInspector, type Inspector } from '../streams/inspector.ts';
-import { createRandom } from '../streams/random.ts';
-import { createRealClock, type RealClock } from '../streams/real-clock.ts';
-import type { Wire } from '../streams/wire.ts';
+import { openSchemaTable } from '../../../actors/agent/schema-table.ts';
+import { brokerMetrics, prometheusText } from '../../../actors/broker/broker-metrics.ts';
+import { createBroker } from '../../../actors/broker/create-broker.ts';
+import { reportOwnRows } from '../../../actors/broker/own-rows.ts';
+import { createThreadPool } from '../../../actors/query/pool/thread-pool.ts';
+import { blockTools } from '../../../actors/storage/history/blocks/node-tools.ts';
+import { createHistoryStore } from '../../../actors/storage/history/create-history-store.ts';
+import { createEngineClient } from '../../../actors/storage/history/engine/engine-client.ts';
+import { historyDirectories } from '../../../actors/storage/history/files/shard-files.ts';
+import { openBrokerDirectory } from '../../../actors/base/stores/broker-directory.ts';
+import { openClockFile } from '../../../actors/base/stores/clock-file.ts';
+import { type Disk, isSystemError } from '../../../actors/base/stores/disk/disk.ts';
+import { createFreeMemory } from '../../../actors/base/stores/free-memory.ts';
+import type { Identity } from '../../../actors/base/stores/identity.ts';
+import { crc32c, nativeReduce } from '../../../actors/base/stores/native-functions.ts';
+import { createNodeDisk } from '../../../actors/base/stores/disk/node-disk.ts';
+import { openQueue } from '../../../actors/base/stores/queue/queue.ts';
+import { openSnapshots } from '../../../actors/base/stores/snapshots/snapshots.ts';
+import { createWaitingDisk } from '../../../actors/base/stores/disk/waiting-disk.ts';
+import { engineProcesses } from '../../../actors/transports/host/engine-processes.ts';
+import { createMonitorClients } from '../../../actors/transports/grpc/grpc-client.ts';
+import { createGrpcPeers } from '../../../actors/transports/grpc/grpc-peers.ts';
+import { createGrpcSnapshots } from '../../../actors/transports/grpc/grpc-snapshots.ts';
+import { sendPulses } from '../../../actors/transports/grpc/pulses.ts';
+import { watchMainThread } from '../../../actors/transports/notifications/watch-main-thread.ts';
+import { reduce } from '../../../core/data/compute/reduce.ts';
+import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import type { ClusterId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { localAddress } from '../../../core/base/text/units.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { createInspector, type Inspector } from '../../../streams/charts/inspector.ts';
+import { createRandom } from '../../../streams/random.ts';
+import { createRealClock, type RealClock } from '../../../streams/time/real-clock.ts';
+import type { Wire } from '../../../streams/wire.ts';
 import { brokerFlags, settingsOf } from './broker-flags.ts';
 import { startServers } from './broker-servers.ts';
-import { checkFree } from './common/check-free.ts';
-import { warnOfMissingNames } from './common/check-names.ts';
-import type { Command, Values } from './common/flags.ts';
-import { sizeHeapByLoad } from './common/heap-growth.ts';
-import { limitInlining } from './common/inlining.ts';
-import { noteRetention } from './common/last-retention.ts';
-import { say, warn } from './common/log.ts';
-import { announce, fail, processFigures, programVersion, randomName, stopSignal } from './common/process.ts';
-import { protectData } from './common/protect-data.ts';
-import { watchPauses } from './common/watch-pauses.ts';
-import { feedWatchdog } from './common/watchdog.ts';
-import { isInstalledAs } from './install/paths.ts';
-import { SUMMARIES } from './summaries.ts';
+import { checkFree } from '../../common/process/check-free.ts';
+import { warnOfMissingNames } from '../../common/process/check-names.ts';
+import type { Command, Values } from '../../common/flags.ts';
+import { sizeHeapByLoad } from '../../common/process/heap-growth.ts';
+import { limitInlining } from '../../common/process/inlining.ts';
+import { noteRetention } from './last-retention.ts';
+import { say, warn } from '../../common/process/log.ts';
+import { announce, fail, processFigures, programVersion, randomName, stopSignal } from '../../common/process/process.ts';
+import { protectData } from '../../common/process/protect-data.ts';
+import { watchPauses } from './watch-pauses.ts';
+import { feedWatchdog } from '../../common/process/watchdog.ts';
+import { isInstalledAs } from '../../install/paths.ts';
+import { SUMMARIES } from '../../summaries.ts';
 
 export const brokerCommand: Command = {
   name: 'broker',
@@ -79,7 +79,7 @@ async function runBroker(values: Values): Promise<number> {
   const realClock = createRealClock();
   // Loaded on demand, so that brokers without faults start sooner.
   const faults = values.switch('allow-faults')
-    ? (await import('../actors/faults/process-faults.ts')).createProcessFaults({
+    ? (await import('../../../actors/base/faults/process-faults.ts')).createProcessFaults({
         address: self.grpc,
         clock: realClock,
         random,
@@ -131,7 +131,7 @@ async function runBroker(values: Values): Promise<number> {
   // Loaded on demand, so that brokers without Redis start sooner.
   const redis =
     storage.kind === 'redis'
-      ? { redis: (await import('./common/redis.ts')).redisOf(storage, { id, clock, random, inspector }) }
+      ? { redis: (await import('./redis.ts')).redisOf(storage, { id, clock, random, inspector }) }
       : {};
   const withFaults = <In, Out>(dial: (address: string) => Wire<In, Out>) => faults?.wrapDial(dial) ?? dial;
   const threads = createThreadPool({ id: `${id}/pool`, clock, inspector, reduce: nativeReduce ?? reduce });

@@ -1,9 +1,9 @@
 // `retention.json` in a broker's data directory: the flags with which it last kept its history. By it, the broker, `vedette install` and
 // `vedette restore` can say that a new setting will delete something.
 import { readFileSync, writeFileSync } from 'node:fs';
-import { isObject } from '../../core/is-object.ts';
-import { durationOf } from '../../core/units.ts';
-import type { Values } from './flags.ts';
+import { isObject } from '../../../core/base/is-object.ts';
+import { durationOf } from '../../../core/base/text/units.ts';
+import type { Values } from '../../common/flags.ts';
 
 const TIMES = ['retention', 'retention-rollups'] as const;
 const FLAGS = [...TIMES, 'retention-bytes'] as const;

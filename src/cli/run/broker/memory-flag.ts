@@ -1,7 +1,7 @@
 // The flag `--memory` of a broker.
-import { parseSize } from '../../core/units.ts';
-import type { Values } from './flags.ts';
-import { warn } from './log.ts';
+import { parseSize } from '../../../core/base/text/units.ts';
+import type { Values } from '../../common/flags.ts';
+import { warn } from '../../common/process/log.ts';
 
 /** A smaller number without a unit was probably meant as megabytes or gigabytes. */
 const PLAUSIBLE_BYTES = 1024 * 1024;

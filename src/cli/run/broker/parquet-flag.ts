@@ -1,7 +1,7 @@
 // `--parquet on|off`: whether a broker keeps a copy of its history in Parquet.
-import type { Disk } from '../../actors/stores/disk.ts';
-import { holdsIdentity } from '../../actors/stores/identity.ts';
-import { type Flag, isOn, type Values } from './flags.ts';
+import type { Disk } from '../../../actors/base/stores/disk/disk.ts';
+import { holdsIdentity } from '../../../actors/base/stores/identity.ts';
+import { type Flag, isOn, type Values } from '../../common/flags.ts';
 
 export const parquetFlag: Flag = {
   value: 'on|off',

@@ -1,8 +1,8 @@
 // Connects a command to Redis.
-import { openRedis, type Redis, type RedisPorts } from '../../actors/redis/open-redis.ts';
-import { createRedisLinks } from '../../actors/transports/redis-link.ts';
-import type { RedisStorage } from '../../core/storage-url.ts';
-import { warn } from './log.ts';
+import { openRedis, type Redis, type RedisPorts } from '../../../actors/storage/redis/open-redis.ts';
+import { createRedisLinks } from '../../../actors/transports/redis-link.ts';
+import type { RedisStorage } from '../../../core/base/net/storage-url.ts';
+import { warn } from '../../common/process/log.ts';
 
 /** @param ports `id` names the process. */
 export const redisOf = (

@@ -1,13 +1,13 @@
 // The flags that send the rows of the brokers on to another system.
 import { resolve } from 'node:path';
-import type { RemoteWriteTarget } from '../../actors/protocols/remote-writers.ts';
-import { openRemoteWriteTarget } from '../../actors/transports/remote-write-target.ts';
-import { invalidArgument } from '../../core/errors.ts';
-import type { WriteFilter } from '../../core/protocols/encode-write-request.ts';
-import { type Finding, findingText } from '../../core/scrape-targets/config-fields.ts';
-import type { Flags, Values } from './flags.ts';
-import { httpOptionsOf, remoteWriteHttpFlags } from './http-flags.ts';
-import { readTextFile } from './read-file.ts';
+import type { RemoteWriteTarget } from '../../../actors/features/remote-write/remote-writers.ts';
+import { openRemoteWriteTarget } from '../../../actors/transports/remote-write-target.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import type { WriteFilter } from '../../../core/data/protocols/encode-write-request.ts';
+import { type Finding, findingText } from '../../../core/host/scrape-targets/config-fields.ts';
+import type { Flags, Values } from '../../common/flags.ts';
+import { httpOptionsOf, remoteWriteHttpFlags } from '../../common/http-flags.ts';
+import { readTextFile } from '../../common/files/read-file.ts';
 
 const FILTER = 'remote-write-filter';
 
@@ -25,8 +25,8 @@ export const remoteWriteFlags: Flags = {
 
 /** The code is loaded on demand, because most brokers have no filter. */
 async function readFilter(path: string, url: string): Promise<WriteFilter> {
-  const { md5, parseText } = await import('../../actors/agent/scrape/load-config.ts');
-  const { readWriteFilter } = await import('../../core/scrape-targets/write-filter.ts');
+  const { md5, parseText } = await import('../../../actors/agent/watch/scrape/load-config.ts');
+  const { readWriteFilter } = await import('../../../core/host/scrape-targets/write-filter.ts');
   const findings: Finding[] = [];
   const document = parseText([path, readTextFile(path, FILTER)], findings);
   const filter =

@@ -1,9 +1,9 @@
 import { existsSync, statfsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import type { Retention } from '../../core/history/retention.ts';
-import { invalidArgument } from '../../core/errors.ts';
-import { HOUR_MS, parseDuration, parseSize } from '../../core/units.ts';
-import type { Values } from './flags.ts';
+import type { Retention } from '../../../core/data/history/retention.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { HOUR_MS, parseDuration, parseSize } from '../../../core/base/text/units.ts';
+import type { Values } from '../../common/flags.ts';
 
 /** A smaller size lacks its unit, and would remove all history. */
 const BYTES_MIN = 1024 ** 2;

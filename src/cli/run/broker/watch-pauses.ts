@@ -1,13 +1,13 @@
-// Measures each turn of the event loop, and records the long ones (core/pauses.ts).
+// Measures each turn of the event loop, and records the long ones (core/data/cluster/pauses.ts).
 //
 // Invariant: it never wakes an idle process. An immediate without a reference runs only in turns that happen anyway.
 import { openSync, readSync } from 'node:fs';
 import { PerformanceObserver, performance } from 'node:perf_hooks';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { type Activity, type Pause, PauseRecord, type PauseTotals } from '../../core/pauses.ts';
-import { currentActivity, doing, watchActivity } from '../../streams/activity.ts';
-import type { RealClock } from '../../streams/real-clock.ts';
+import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { type Activity, type Pause, PauseRecord, type PauseTotals } from '../../../core/data/cluster/pauses.ts';
+import { currentActivity, doing, watchActivity } from '../../../streams/activity.ts';
+import type { RealClock } from '../../../streams/time/real-clock.ts';
 
 interface Span {
   readonly from: Millis;

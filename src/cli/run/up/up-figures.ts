@@ -1,10 +1,10 @@
 // Reads the figures for the screen from the HTTP API of the brokers.
 import type { IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
-import { http } from '../../actors/transports/node-http.ts';
-import type { StorageStatus } from '../../actors/api/admin-service.ts';
-import type { Json } from '../../actors/api/table/json.ts';
-import { POOL } from '../../actors/transports/node-http.ts';
+import { http } from '../../../actors/transports/http/node-http.ts';
+import type { StorageStatus } from '../../../actors/base/api/admin-service.ts';
+import type { Json } from '../../../actors/base/api/table/json.ts';
+import { POOL } from '../../../actors/transports/http/node-http.ts';
 
 export interface Figures {
   /** The leader of the control group. */

@@ -1,7 +1,7 @@
 // Finds out from the data directories which founders of a local cluster have left it.
 import { join } from 'node:path';
-import type { Disk } from '../../actors/stores/disk.ts';
-import { readIdentity } from '../../actors/stores/identity.ts';
+import type { Disk } from '../../../actors/base/stores/disk/disk.ts';
+import { readIdentity } from '../../../actors/base/stores/identity.ts';
 
 /**
  * The founders that have left the cluster, according to their own directories or the newest member list. They must not be started, because

@@ -1,11 +1,11 @@
 // The output of `vedette up`: a screen that is redrawn in place on a terminal, and plain lines otherwise.
-import type { ChildView } from '../../actors/processes/supervisor.ts';
-import { fixed } from '../../core/rounding.ts';
-import { ageText, countText } from '../../core/units.ts';
-import { drawInPlace } from '../common/in-place.ts';
-import { say } from '../common/log.ts';
-import { overloadText } from '../common/overload-text.ts';
-import { type Paint, paintFor } from '../common/paint.ts';
+import type { ChildView } from '../../../actors/base/processes/supervisor.ts';
+import { fixed } from '../../../core/base/text/rounding.ts';
+import { ageText, countText } from '../../../core/base/text/units.ts';
+import { drawInPlace } from '../../common/print/in-place.ts';
+import { say } from '../../common/process/log.ts';
+import { overloadText } from '../../common/print/overload-text.ts';
+import { type Paint, paintFor } from '../../common/print/paint.ts';
 import { clusterFigures, type Figures, noFigures, type TroubleScreen } from './up-figures.ts';
 
 export interface Screen extends TroubleScreen {

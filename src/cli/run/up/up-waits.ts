@@ -1,10 +1,10 @@
 // Finds out what the start of `vedette up` waits for. There is no deadline: a busy machine may need minutes.
-import type { Json } from '../../actors/api/table/json.ts';
-import type { ChildView } from '../../actors/processes/supervisor.ts';
-import { limits } from '../../core/limits.ts';
-import { ageText, shortList } from '../../core/units.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { poll, type Polling } from '../../streams/poll.ts';
+import type { Json } from '../../../actors/base/api/table/json.ts';
+import type { ChildView } from '../../../actors/base/processes/supervisor.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { ageText, shortList } from '../../../core/base/text/units.ts';
+import type { Clock } from '../../../streams/time/clock.ts';
+import { poll, type Polling } from '../../../streams/time/poll.ts';
 
 export interface WaitPorts {
   readonly clock: Clock;

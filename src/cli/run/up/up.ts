@@ -1,24 +1,24 @@
 // Starts a whole cluster on this host: brokers, an agent and the dashboard, each in its own process.
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { answerFaults } from '../../actors/dashboard/faults.ts';
-import { answerOverChannel, isMachineQuestion } from '../../actors/inspector/machine-channel.ts';
-import type { Disk } from '../../actors/stores/disk.ts';
-import { createNodeDisk } from '../../actors/stores/node-disk.ts';
-import { createWaitingDisk } from '../../actors/stores/waiting-disk.ts';
-import { type ChildSpec, createSupervisor, type Supervisor } from '../../actors/processes/supervisor.ts';
-import { parseBasePath } from '../../actors/transports/base-path.ts';
-import { createChildProcesses } from '../../actors/transports/child-processes.ts';
-import { invalidArgument } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { parseStorageUrl } from '../../core/storage-url.ts';
-import { parseAddress, parseCount, parseHostNames, parsePowerOfTwo } from '../../core/units.ts';
-import { createInspector } from '../../streams/inspector.ts';
-import { poll } from '../../streams/poll.ts';
-import { createRandom } from '../../streams/random.ts';
-import { createRealClock } from '../../streams/real-clock.ts';
-import { checkExposure, insecureFlag } from '../common/check-exposure.ts';
-import { checkFree } from '../common/check-free.ts';
+import { answerFaults } from '../../../actors/dashboard/faults.ts';
+import { answerOverChannel, isMachineQuestion } from '../../../actors/base/inspector/machine-channel.ts';
+import type { Disk } from '../../../actors/base/stores/disk/disk.ts';
+import { createNodeDisk } from '../../../actors/base/stores/disk/node-disk.ts';
+import { createWaitingDisk } from '../../../actors/base/stores/disk/waiting-disk.ts';
+import { type ChildSpec, createSupervisor, type Supervisor } from '../../../actors/base/processes/supervisor.ts';
+import { parseBasePath } from '../../../actors/transports/http/base-path.ts';
+import { createChildProcesses } from '../../../actors/transports/host/child-processes.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { parseStorageUrl } from '../../../core/base/net/storage-url.ts';
+import { parseAddress, parseCount, parseHostNames, parsePowerOfTwo } from '../../../core/base/text/units.ts';
+import { createInspector } from '../../../streams/charts/inspector.ts';
+import { poll } from '../../../streams/time/poll.ts';
+import { createRandom } from '../../../streams/random.ts';
+import { createRealClock } from '../../../streams/time/real-clock.ts';
+import { checkExposure, insecureFlag } from '../../common/process/check-exposure.ts';
+import { checkFree } from '../../common/process/check-free.ts';
 import {
   basePathFlag,
   type Command,
@@ -28,25 +28,25 @@ import {
   quicFlag,
   storageFlag,
   type Values,
-} from '../common/flags.ts';
-import { passHttpFlags, scrapeHttpFlags } from '../common/http-flags.ts';
-import { logFormatFlag } from '../common/log.ts';
-import { parquetFlag, passParquet } from '../common/parquet-flag.ts';
-import { passScrapeConfig, scrapeConfigFlags } from '../common/scrape-config.ts';
-import { passServices, serviceFlags } from '../common/services.ts';
-import { annotateFlag } from '../common/host-changes.ts';
-import { allowedLogs, logsFlag } from '../common/logs.ts';
-import { connectionsFlag, journalFlag, programsFlag, reportsPrograms, scrapeFlag, scrapeTargets } from '../agent.ts';
-import { announce, fail, hint, randomName, stopSignal } from '../common/process.ts';
+} from '../../common/flags.ts';
+import { passHttpFlags, scrapeHttpFlags } from '../../common/http-flags.ts';
+import { logFormatFlag } from '../../common/process/log.ts';
+import { parquetFlag, passParquet } from '../broker/parquet-flag.ts';
+import { passScrapeConfig, scrapeConfigFlags } from '../agent/scrape-config.ts';
+import { passServices, serviceFlags } from '../agent/services.ts';
+import { annotateFlag } from '../agent/host-changes.ts';
+import { allowedLogs, logsFlag } from '../agent/logs.ts';
+import { connectionsFlag, journalFlag, programsFlag, reportsPrograms, scrapeFlag, scrapeTargets } from '../agent/agent.ts';
+import { announce, fail, hint, randomName, stopSignal } from '../../common/process/process.ts';
 import { ownProgram } from './children.ts';
-import { refusal } from '../../actors/processes/supervisor.ts';
-import { passRemoteWrite, remoteWriteFlags } from '../common/remote-write.ts';
+import { refusal } from '../../../actors/base/processes/supervisor.ts';
+import { passRemoteWrite, remoteWriteFlags } from '../broker/remote-write.ts';
 import { ask, watchTrouble } from './up-figures.ts';
 import { departedFounders } from './up-members.ts';
 import { openScreen } from './up-screen.ts';
 import { watchStart } from './up-waits.ts';
-import { protectData } from '../common/protect-data.ts';
-import { SUMMARIES } from '../summaries.ts';
+import { protectData } from '../../common/process/protect-data.ts';
+import { SUMMARIES } from '../../summaries.ts';
 
 export const upCommand: Command = {
   name: 'up',

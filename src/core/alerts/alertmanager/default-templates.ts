@@ -1,6 +1,6 @@
 // The templates that Alertmanager has built in. Users' templates call them by name, and may define them anew. Titles have the form that
 // filters in mail programs expect. Texts are vedette's own message (`.VedetteText`), which fits the service and is escaped for it.
-import { parseTemplate, type Template } from '../../templates/parse.ts';
+import { parseTemplate, type Template } from '../../features/templates/parse.ts';
 import { ALERTMANAGER } from './dialect.ts';
 
 export const calling = (name: string): string => `{{ template "${name}" . }}`;

@@ -1,7 +1,7 @@
 // The functions and methods of Alertmanager's templates (https://prometheus.io/docs/alerting/latest/notifications/).
-import { decoded } from '../../http-url.ts';
-import type { Dialect } from '../../templates/dialect.ts';
-import { limited, textOf } from '../../templates/format.ts';
+import { decoded } from '../../base/net/http-url.ts';
+import type { Dialect } from '../../features/templates/dialect.ts';
+import { limited, textOf } from '../../features/templates/format.ts';
 import {
   asList,
   asNumber,
@@ -13,9 +13,9 @@ import {
   ofText,
   type Surroundings,
   type TemplateFunction,
-} from '../../templates/functions.ts';
-import { HUMANIZERS } from '../../templates/humanize.ts';
-import { isList, isMap, isStruct, mapOf, templateError, type Value } from '../../templates/values.ts';
+} from '../../features/templates/functions.ts';
+import { HUMANIZERS } from '../../features/templates/humanize.ts';
+import { isList, isMap, isStruct, mapOf, templateError, type Value } from '../../features/templates/values.ts';
 import {
   asTime,
   DURATION_METHODS,
@@ -34,7 +34,7 @@ type Methods<Of> = Readonly<Record<string, (of: Of, argument: Value | undefined)
 
 const SHARED =
   'not eq ne lt le gt ge len index slice print println printf html urlquery toUpper toLower match reReplaceAll safeHtml';
-/** The units of work (core/work.ts) for each item that a method or `toJson` goes through. */
+/** The units of work (core/base/work.ts) for each item that a method or `toJson` goes through. */
 const ITEM_UNITS = 2;
 
 /** The name of the alert comes first. */

@@ -1,10 +1,10 @@
 // Reads the values of alertmanager.yml. Each function throws a VedetteError INVALID_ARGUMENT whose field is the path of the value, with dots.
-import { invalidArgument, VedetteError } from '../../errors.ts';
-import type { Millis } from '../../ids.ts';
-import { isObject } from '../../is-object.ts';
-import { promqlDuration } from '../../promql/literals.ts';
-import { checkFields, orError, wrongValue } from '../fields.ts';
-import { type LabelMatcher, parseMatchers } from '../matchers.ts';
+import { invalidArgument, VedetteError } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { isObject } from '../../base/is-object.ts';
+import { promqlDuration } from '../../data/promql/literals.ts';
+import { checkFields, orError, wrongValue } from '../../base/fields.ts';
+import { type LabelMatcher, parseMatchers } from '../send/matchers.ts';
 
 export type Json = Readonly<Record<string, unknown>>;
 

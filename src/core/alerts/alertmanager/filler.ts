@@ -1,12 +1,12 @@
 // Fills in the templates of one message.
 //
 // Invariant: a template that fails costs only its own field. That gets its default, and the message says what has failed.
-import { VedetteError } from '../../errors.ts';
-import type { Millis } from '../../ids.ts';
-import { limits } from '../../limits.ts';
-import { parseTemplate, type Template } from '../../templates/parse.ts';
-import { renderTemplate } from '../../templates/render.ts';
-import { type Struct, templateError } from '../../templates/values.ts';
+import { VedetteError } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { parseTemplate, type Template } from '../../features/templates/parse.ts';
+import { renderTemplate } from '../../features/templates/render.ts';
+import { type Struct, templateError } from '../../features/templates/values.ts';
 import { defaultTemplates, ZONE_TEMPLATE } from './default-templates.ts';
 import { ALERTMANAGER } from './dialect.ts';
 import type { Json } from './fields.ts';

@@ -1,10 +1,10 @@
 // Go's times and durations, as the templates of messages use them (https://pkg.go.dev/time).
-import { cached } from '../../cached.ts';
-import type { Millis } from '../../ids.ts';
-import { asNumber, asText } from '../../templates/functions.ts';
-import { isStruct, type Struct, templateError, typeName, type Value } from '../../templates/values.ts';
-import { HOUR_MS, MINUTE_MS } from '../../units.ts';
-import { checkZone, offsetAt } from '../weekly.ts';
+import { cached } from '../../base/cached.ts';
+import type { Millis } from '../../base/ids.ts';
+import { asNumber, asText } from '../../features/templates/functions.ts';
+import { isStruct, type Struct, templateError, typeName, type Value } from '../../features/templates/values.ts';
+import { HOUR_MS, MINUTE_MS } from '../../base/text/units.ts';
+import { checkZone, offsetAt } from '../send/weekly.ts';
 
 export const WEEKDAYS = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday'];
 export const MONTHS = 'January February March April May June July August September October November December'.split(

@@ -1,12 +1,12 @@
 // The data of a message about a group. A webhook gets it as JSON, and templates as `.`.
-import type { Millis } from '../../ids.ts';
-import type { Struct, Value } from '../../templates/values.ts';
+import type { Millis } from '../../base/ids.ts';
+import type { Struct, Value } from '../../features/templates/values.ts';
 import { isFromPrometheus } from '../alert-log.ts';
 import { managerAnnotations, pageOf } from '../messages/facts.ts';
 import { heldDetail } from '../messages/held.ts';
 import { alike, TAG } from '../messages/markup.ts';
-import type { NotifiedAlert } from '../notification.ts';
-import type { Labels } from '../selection.ts';
+import type { NotifiedAlert } from '../messages/notification.ts';
+import type { Labels } from '../send/selection.ts';
 import { labelMapOf } from './dialect.ts';
 import { formatTime, RFC_3339, timeOf, ZERO_TIME } from './go-time.ts';
 import { mapTexts } from './hidden-settings.ts';

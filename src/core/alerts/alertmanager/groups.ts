@@ -10,13 +10,13 @@
 //      of a job. Only the alerts of Prometheus's rules are dropped, as in Alertmanager.
 //   3. A muted route sends nothing. Afterwards it sends what is due, but not the alerts that fired and ended while it was muted.
 //   4. A group that is refused is sent again at each interval. A mail is not, because some of its recipients may have it.
-import { cached } from '../../cached.ts';
-import type { Millis } from '../../ids.ts';
-import { limits } from '../../limits.ts';
-import { MINUTE_MS } from '../../units.ts';
+import { cached } from '../../base/cached.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { MINUTE_MS } from '../../base/text/units.ts';
 import { type AgreedAlert, alertId, alertKey, awaitingEnd, isFromPrometheus } from '../alert-log.ts';
-import type { Addressee, Batch, Item } from '../batch.ts';
-import type { Dispatch, Due } from '../dispatch.ts';
+import type { Addressee, Batch, Item } from '../send/batch.ts';
+import type { Dispatch, Due } from '../send/dispatch.ts';
 import { isMuted, type TreeRoute } from './route-tree.ts';
 import { groupAt, type GroupName, routesTo } from './routed.ts';
 

@@ -1,9 +1,9 @@
 // Hides the secrets that the settings of an integration and the templates may hold. Viewers can read both.
 //
 // Invariant: a template stays valid, so that an export can be checked without a cluster.
-import { HIDDEN } from '../../control/document-kind.ts';
-import { invalidArgument } from '../../errors.ts';
-import { isObject } from '../../is-object.ts';
+import { HIDDEN } from '../../features/control/document-kind.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import { isObject } from '../../base/is-object.ts';
 
 /** Paths such as `alertmanager.actions.0.url`. An address may have its token anywhere. */
 const SECRET_PATH =

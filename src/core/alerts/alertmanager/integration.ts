@@ -2,9 +2,9 @@
 // it sends Alertmanager's messages. The settings have the names of that file. Addresses and secrets are in the usual fields of the receiver.
 //
 //   { "receiver": "team X", "type": "slack", "send_resolved": true, "channel": "#ops", "title": "{{ .CommonLabels.alertname }}" }
-import { didYouMean } from '../../did-you-mean.ts';
-import { invalidArgument } from '../../errors.ts';
-import { checkFields, inside } from '../fields.ts';
+import { didYouMean } from '../../base/text/did-you-mean.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import { checkFields, inside } from '../../base/fields.ts';
 import { countIn, fieldsIn, flagIn, itemsIn, type Json, mapIn, pairsIn, textIn, within } from './fields.ts';
 import type { ReceiverKind } from '../receivers/kind-names.ts';
 

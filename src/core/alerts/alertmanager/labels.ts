@@ -1,8 +1,8 @@
 // How Alertmanager names and orders alerts and groups. Webhooks keep these names, so they must stay the same as there.
-import { labelOf } from '../../names.ts';
-import { promqlLabel } from '../../prometheus/names.ts';
+import { labelOf } from '../../data/model/names.ts';
+import { promqlLabel } from '../../data/prometheus/names.ts';
 import { alertLabels, isFromPrometheus } from '../alert-log.ts';
-import type { Labels, Selectable } from '../selection.ts';
+import type { Labels, Selectable } from '../send/selection.ts';
 
 type Labelled = Pick<Selectable, 'rule' | 'subject' | 'labels'> & {
   readonly severityLabel?: string | undefined;

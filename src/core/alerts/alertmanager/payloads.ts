@@ -1,9 +1,9 @@
 // The messages of the integrations of alertmanager.yml, in the form in which Alertmanager sends them.
-import { isObject } from '../../is-object.ts';
-import { toUrl } from '../../url.ts';
+import { isObject } from '../../base/is-object.ts';
+import { toUrl } from '../../base/net/url.ts';
 import { heldLines } from '../messages/held.ts';
 import { clip, html, markdown, oneLine } from '../messages/markup.ts';
-import type { NotifiedAlert } from '../notification.ts';
+import type { NotifiedAlert } from '../messages/notification.ts';
 import { routingKeyOf } from '../receivers/pagerduty.ts';
 import { slackMarkup } from '../receivers/slack.ts';
 import { card, cardMessage } from '../receivers/teams.ts';

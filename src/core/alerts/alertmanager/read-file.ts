@@ -1,12 +1,12 @@
 // Converts an alertmanager.yml to documents: its tree of routes, a receiver for each integration, and inhibitions.
 //
 // Invariant: a mistake that could send alerts to the wrong people is an error. Any other part that is not kept is named with its place.
-import { didYouMean } from '../../did-you-mean.ts';
-import { invalidArgument } from '../../errors.ts';
-import { isObject } from '../../is-object.ts';
-import { limits } from '../../limits.ts';
-import { calledBy, parseTemplate, type Template } from '../../templates/parse.ts';
-import { orError } from '../fields.ts';
+import { didYouMean } from '../../base/text/did-you-mean.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import { isObject } from '../../base/is-object.ts';
+import { limits } from '../../base/limits.ts';
+import { calledBy, parseTemplate, type Template } from '../../features/templates/parse.ts';
+import { orError } from '../../base/fields.ts';
 import { inhibitionKind } from '../inhibitions/inhibition.ts';
 import { ZONE_TEMPLATE } from './default-templates.ts';
 import { ALERTMANAGER } from './dialect.ts';

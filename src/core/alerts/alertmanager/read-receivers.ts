@@ -3,12 +3,12 @@
 // Invariants
 //   1. Every field of an integration is used, or named in a remark. No remark quotes an address or a secret.
 //   2. An integration that cannot work costs only itself.
-import { didYouMean } from '../../did-you-mean.ts';
-import { invalidArgument, VedetteError } from '../../errors.ts';
-import { isHttp } from '../../http-url.ts';
-import { isObject } from '../../is-object.ts';
-import { isUrl, toUrl } from '../../url.ts';
-import { parseReceiver } from '../receiver.ts';
+import { didYouMean } from '../../base/text/did-you-mean.ts';
+import { invalidArgument, VedetteError } from '../../base/errors.ts';
+import { isHttp } from '../../base/net/http-url.ts';
+import { isObject } from '../../base/is-object.ts';
+import { isUrl, toUrl } from '../../base/net/url.ts';
+import { parseReceiver } from '../receivers/parse-receiver.ts';
 import { flagIn, type Json, mapIn, textIn, within } from './fields.ts';
 import { type IntegrationType, settingsIn, TYPES } from './integration.ts';
 

@@ -1,16 +1,16 @@
 // The routes of an alertmanager.yml, with its time intervals and templates. They are one document, in the file's own syntax, so that a change
 // takes effect at once. It has no secrets: each integration is a receiver of its own (integration.ts).
-import { documentKind } from '../../control/document-kind.ts';
-import { didYouMean } from '../../did-you-mean.ts';
-import { invalidArgument } from '../../errors.ts';
-import type { Millis } from '../../ids.ts';
-import { limits } from '../../limits.ts';
-import { labelOf } from '../../names.ts';
-import { tooLarge } from '../../promql/regex.ts';
-import { parseTemplate, type Template } from '../../templates/parse.ts';
-import { HOUR_MS, MINUTE_MS } from '../../units.ts';
-import { type LabelMatcher, regexSizeOf } from '../matchers.ts';
-import type { Labels } from '../selection.ts';
+import { documentKind } from '../../features/control/document-kind.ts';
+import { didYouMean } from '../../base/text/did-you-mean.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { labelOf } from '../../data/model/names.ts';
+import { tooLarge } from '../../data/promql/regex.ts';
+import { parseTemplate, type Template } from '../../features/templates/parse.ts';
+import { HOUR_MS, MINUTE_MS } from '../../base/text/units.ts';
+import { type LabelMatcher, regexSizeOf } from '../send/matchers.ts';
+import type { Labels } from '../send/selection.ts';
 import { defaultTemplates } from './default-templates.ts';
 import { ALERTMANAGER } from './dialect.ts';
 import {

@@ -1,13 +1,13 @@
 // Joins the tree of routes and the receivers of its integrations.
 //
 // Invariant: the tree sees the labels that an Alertmanager would get from vedette, so nothing changes when that is switched off.
-import { remembered } from '../../cached.ts';
-import type { Millis } from '../../ids.ts';
-import { limits } from '../../limits.ts';
-import type { Labels, Selectable } from '../selection.ts';
+import { remembered } from '../../base/cached.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import type { Labels, Selectable } from '../send/selection.ts';
 import { cleaned, labelsText, managerLabels } from './labels.ts';
 import { allRoutes, isMuted, type RouteTree, routesFor, type TreeRoute } from './route-tree.ts';
-import { sentLabels } from '../sent-labels.ts';
+import { sentLabels } from '../messages/sent-labels.ts';
 
 export interface Routed {
   readonly tree: RouteTree;

@@ -1,10 +1,10 @@
 // The time intervals of Alertmanager, which mute a route or make it active.
 //
 //   { times: [{ start_time: "09:00", end_time: "17:00" }], weekdays: ["monday:friday"], days_of_month: ["1:5", "-1"], location: Europe/Berlin }
-import { invalidArgument } from '../../errors.ts';
-import type { Millis } from '../../ids.ts';
-import { wrongValue } from '../fields.ts';
-import { checkZone, offsetAt } from '../weekly.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { wrongValue } from '../../base/fields.ts';
+import { checkZone, offsetAt } from '../send/weekly.ts';
 import { fieldsIn, itemsIn, type Json, textIn } from './fields.ts';
 import { MONTHS, WEEKDAYS } from './go-time.ts';
 

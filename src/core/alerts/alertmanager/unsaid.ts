@@ -3,7 +3,7 @@
 import { isFromPrometheus } from '../alert-log.ts';
 import { listText } from '../messages/held.ts';
 import { clip, oneLine } from '../messages/markup.ts';
-import type { NotifiedAlert } from '../notification.ts';
+import type { NotifiedAlert } from '../messages/notification.ts';
 
 const LINE_LENGTH_MAX = 400;
 const LENGTH_MAX = 1_000;

@@ -1,14 +1,14 @@
 // Says what on its host an alert is about: a server, a unit, a container, a program, a mount point or a device. Explanations name only this
 // object, and what has a known tie to it.
-import type { Named } from '../explain/topics.ts';
-import { splitValues } from '../labels.ts';
-import { isGlob, labelsOfSelectors } from '../names.ts';
-import { promqlLabel } from '../prometheus/names.ts';
-import type { HostService, PortUnits } from '../services/host-service.ts';
-import type { Alert } from './alert-log.ts';
-import { serviceOf } from './inhibitions/ties.ts';
-import { matchersOf, metricsInQuery } from './parsed-query.ts';
-import type { Rule } from './rule.ts';
+import type { Named } from '../../features/explain/topics.ts';
+import { splitValues } from '../../data/model/labels.ts';
+import { isGlob, labelsOfSelectors } from '../../data/model/names.ts';
+import { promqlLabel } from '../../data/prometheus/names.ts';
+import type { HostService, PortUnits } from '../../data/model/host-service.ts';
+import type { Alert } from '../alert-log.ts';
+import { serviceOf } from '../inhibitions/ties.ts';
+import { matchersOf, metricsInQuery } from '../rules/parsed-query.ts';
+import type { Rule } from '../rules/rule.ts';
 
 /** What the agent has found on a host. */
 export interface HostParts {

@@ -5,20 +5,20 @@
 //   3. log                  an error in the log of such a thing
 //
 // Invariant: to begin at the same time, or to hold an alert back, is no evidence.
-import { cached, remembered } from '../cached.ts';
-import { quoted } from '../explain/sentences.ts';
-import { limits } from '../limits.ts';
-import { tellingLine } from '../log-lines/choose-lines.ts';
-import type { Excerpts } from '../log-lines/excerpts.ts';
-import { KERNEL, type LogLine, OF_CONTAINER } from '../log-lines/lines.ts';
-import { shownName } from '../own-hosts.ts';
-import { type AgreedAlert, alertId, type Explanation, PAST_KEPT } from './alert-log.ts';
-import { isSameOutage } from './inhibitions/built-in.ts';
-import type { InhibitorState } from './inhibitions/inhibitor.ts';
-import { hostOfNeed, isPlace, meansDown, thingKeysOf } from './inhibitions/ties.ts';
-import type { Rule } from './rule.ts';
-import { isCritical } from './severity.ts';
-import { watchesOffline } from './stand-ins.ts';
+import { cached, remembered } from '../../base/cached.ts';
+import { quoted } from '../../features/explain/sentences.ts';
+import { limits } from '../../base/limits.ts';
+import { tellingLine } from '../../host/log-lines/choose-lines.ts';
+import type { Excerpts } from './excerpts.ts';
+import { KERNEL, type LogLine, OF_CONTAINER } from '../../host/log-lines/lines.ts';
+import { shownName } from '../../data/model/own-hosts.ts';
+import { type AgreedAlert, alertId, type Explanation, PAST_KEPT } from '../alert-log.ts';
+import { isSameOutage } from '../inhibitions/built-in.ts';
+import type { InhibitorState } from '../inhibitions/inhibitor.ts';
+import { hostOfNeed, isPlace, meansDown, thingKeysOf } from '../inhibitions/ties.ts';
+import type { Rule } from '../rules/rule.ts';
+import { isCritical } from '../../base/severity.ts';
+import { watchesOffline } from '../send/stand-ins.ts';
 
 export interface Cause {
   readonly kind: 'failure' | NonNullable<Explanation['cause']> | 'log';

@@ -9,22 +9,22 @@
 //   a server, or any other job            its own series and programs
 //
 // Invariant: a series without words (explain/sentences.ts) is never in the sentence.
-import type { Change } from '../explain/change.ts';
-import { isProgram } from '../explain/programs.ts';
-import { wordsOf } from '../explain/scale.ts';
-import { hasWords, isUseOf, trafficOf } from '../explain/sentences.ts';
-import { type Named, type Resource, resourceOf } from '../explain/topics.ts';
-import { SPACE, usersOfDisk, writersOf } from '../explain/traffic.ts';
-import { parseSelector, splitSelectors } from '../names.ts';
-import { CONTAINER_NAME, PROGRAM_CPU, PROGRAM_MEMORY, PROGRAM_NAME, UNIT_NAME } from '../programs/program.ts';
-import { serviceNamed } from '../services/catalog.ts';
-import { familyOf } from '../services/families.ts';
-import type { Alert } from './alert-log.ts';
+import type { Change } from '../../features/explain/change.ts';
+import { isProgram } from '../../features/explain/programs.ts';
+import { wordsOf } from '../../features/explain/scale.ts';
+import { hasWords, isUseOf, trafficOf } from '../../features/explain/sentences.ts';
+import { type Named, type Resource, resourceOf } from '../../features/explain/topics.ts';
+import { SPACE, usersOfDisk, writersOf } from '../../features/explain/traffic.ts';
+import { parseSelector, splitSelectors } from '../../data/model/names.ts';
+import { CONTAINER_NAME, PROGRAM_CPU, PROGRAM_MEMORY, PROGRAM_NAME, UNIT_NAME } from '../../data/model/program.ts';
+import { serviceNamed } from '../../host/services/catalog.ts';
+import { familyOf } from '../../host/services/families.ts';
+import type { Alert } from '../alert-log.ts';
 import { type HostParts, isOfAnother, type ObjectLabels, objectLabels } from './alert-object.ts';
 import { serverOf, shortLabels } from './alert-object.ts';
-import { metricsInQuery } from './parsed-query.ts';
-import type { Rule } from './rule.ts';
-import { watchesOffline } from './stand-ins.ts';
+import { metricsInQuery } from '../rules/parsed-query.ts';
+import type { Rule } from '../rules/rule.ts';
+import { watchesOffline } from '../send/stand-ins.ts';
 
 export interface Concern {
   /** Selects the series that may concern the alert (explain/topics.ts). Never empty. */

@@ -7,13 +7,13 @@
 //   3. A new alert gets only an open excerpt. An excerpt closes when its failure is over, soon after an alert has got it, or after `openMs`.
 //      So the lines of one failure are not shown for the next.
 //   4. New kinds of failure go to the alerts of their host that began at about the same time. Giving them does not close them.
-import { activeAlert, type Alert, alertId, type AlertLog, PAST_KEPT } from '../alerts/alert-log.ts';
-import { builtInRules } from '../alerts/built-in.ts';
-import { type Meaning, NO_MEANING } from '../alerts/meaning.ts';
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import type { vedette } from '../proto.ts';
-import { KERNEL, type Line, type LogLine, NEW_FAILURES, OF_CONTAINER } from './lines.ts';
+import { activeAlert, type Alert, alertId, type AlertLog, PAST_KEPT } from '../alert-log.ts';
+import { builtInRules } from '../rules/built-in.ts';
+import { type Meaning, NO_MEANING } from '../rules/meaning.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import type { vedette } from '../../data/proto/proto.ts';
+import { KERNEL, type Line, type LogLine, NEW_FAILURES, OF_CONTAINER } from '../../host/log-lines/lines.ts';
 
 interface Excerpt {
   readonly hostId: string;

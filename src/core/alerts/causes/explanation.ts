@@ -1,22 +1,22 @@
-// What had changed on a host when one of its alerts fired: the question for Explain (core/explain), and the answer that stays with the alert.
-import { type Change, changeFromProto, chartedFromProto, type ExplainRequest } from '../explain/change.ts';
-import { isProgram } from '../explain/programs.ts';
-import { changeSentence, hasWords, inOrderOfInterest, isUserOfMore } from '../explain/sentences.ts';
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import { matchSeries } from '../names.ts';
-import { isOwnHost } from '../own-hosts.ts';
-import type { vedette } from '../proto.ts';
-import { MINUTE_MS } from '../units.ts';
-import type { FoundWaits } from '../waits/waited.ts';
-import type { Alert, Explanation } from './alert-log.ts';
+// What had changed on a host when one of its alerts fired: the question for Explain (core/features/explain), and the answer that stays with the alert.
+import { type Change, changeFromProto, chartedFromProto, type ExplainRequest } from '../../features/explain/change.ts';
+import { isProgram } from '../../features/explain/programs.ts';
+import { changeSentence, hasWords, inOrderOfInterest, isUserOfMore } from '../../features/explain/sentences.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { matchSeries } from '../../data/model/names.ts';
+import { isOwnHost } from '../../data/model/own-hosts.ts';
+import type { vedette } from '../../data/proto/proto.ts';
+import { MINUTE_MS } from '../../base/text/units.ts';
+import type { FoundWaits } from '../../host/waits/waited.ts';
+import type { Alert, Explanation } from '../alert-log.ts';
 import type { HostParts } from './alert-object.ts';
-import { isBuiltInMetric } from './built-in.ts';
+import { isBuiltInMetric } from '../rules/built-in.ts';
 import { concernOf } from './concern.ts';
-import { meansDown } from './inhibitions/ties.ts';
-import { watchesOffline } from './stand-ins.ts';
-import type { Rule } from './rule.ts';
-import { metricsInQuery } from './parsed-query.ts';
+import { meansDown } from '../inhibitions/ties.ts';
+import { watchesOffline } from '../send/stand-ins.ts';
+import type { Rule } from '../rules/rule.ts';
+import { metricsInQuery } from '../rules/parsed-query.ts';
 
 /** A host, with its times by the brokers' clock. */
 export interface HostTimes extends HostParts {

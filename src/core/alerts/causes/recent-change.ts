@@ -1,20 +1,20 @@
 // Names the change that has likely caused an alert. It must have touched the alert's thing, or one that this needs or waits for. And the alert
 // must have begun soon after it: otherwise the thing has worked in between.
-import { type Annotation, annotationKind, idStartOf, isAbout } from '../annotations/annotation.ts';
-import { type ChangedThing, changesOfHost, changeText, type StoredChange } from '../annotations/host-change.ts';
-import type { Documents } from '../control/documents.ts';
-import { quoted } from '../explain/sentences.ts';
-import type { Millis } from '../ids.ts';
-import { instanceName } from '../instances.ts';
-import { limits } from '../limits.ts';
-import { placeName } from '../programs/program.ts';
-import { isPackageOf } from '../services/families.ts';
-import type { Waited } from '../waits/waited.ts';
-import type { Alert, Explanation } from './alert-log.ts';
+import { type Annotation, annotationKind, idStartOf, isAbout } from '../../features/annotations/annotation.ts';
+import { type ChangedThing, changesOfHost, changeText, type StoredChange } from '../../features/annotations/host-change.ts';
+import type { Documents } from '../../features/control/documents.ts';
+import { quoted } from '../../features/explain/sentences.ts';
+import type { Millis } from '../../base/ids.ts';
+import { instanceName } from '../../base/instances.ts';
+import { limits } from '../../base/limits.ts';
+import { placeName } from '../../data/model/program.ts';
+import { isPackageOf } from '../../host/services/families.ts';
+import type { Waited } from '../../host/waits/waited.ts';
+import type { Alert, Explanation } from '../alert-log.ts';
 import { type HostParts, objectLabels, serverOf } from './alert-object.ts';
-import { meansDown, thingKeysOf } from './inhibitions/ties.ts';
-import { nameAt } from './notification.ts';
-import type { Rule } from './rule.ts';
+import { meansDown, thingKeysOf } from '../inhibitions/ties.ts';
+import { nameAt } from '../messages/notification.ts';
+import type { Rule } from '../rules/rule.ts';
 
 export interface ChangeSources {
   readonly changesOf: (host: string) => readonly StoredChange[];

@@ -11,21 +11,21 @@
 //   5. A receiver gets a held alert itself if no message of the cause has named it there, and none is going to: the cause is acknowledged,
 //      silenced, refused, or on a route that is muted or slow.
 //   6. A critical alert gives way for good only to a message. Every other wait has a limit.
-import { cached } from '../../cached.ts';
-import type { Millis } from '../../ids.ts';
-import { limits } from '../../limits.ts';
+import { cached } from '../../base/cached.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
 import { type AgreedAlert, alertId, alertKey, type Delivery } from '../alert-log.ts';
 import { keepsUp } from '../alertmanager/routed.ts';
 import type { Duty, Handled } from '../on-call/duty.ts';
 import { kindOf } from '../receivers/all.ts';
-import type { Selectable } from '../selection.ts';
-import { isCritical, rankOf } from '../severity.ts';
-import { awaitedRule, awaitsOwnEnd, type Timed } from '../stand-ins.ts';
+import type { Selectable } from '../send/selection.ts';
+import { isCritical, rankOf } from '../../base/severity.ts';
+import { awaitedRule, awaitsOwnEnd, type Timed } from '../send/stand-ins.ts';
 import { isSameOutage } from './built-in.ts';
 import type { Hold, Inhibitor, InhibitorState } from './inhibitor.ts';
 import { type Naming, namingOf } from './naming.ts';
 import { unheardBy } from './unheard.ts';
-import type { Silence } from '../silence.ts';
+import type { Silence } from '../send/silence.ts';
 import type { Receiver } from '../receivers/receiver.ts';
 
 export type Told = Timed & Pick<AgreedAlert, 'notified'>;

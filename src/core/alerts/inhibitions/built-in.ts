@@ -1,19 +1,19 @@
 // The inhibitions that every cluster has. They go by what the rules mean (meaning.ts), and by the ties of alerts (ties.ts).
-import { remembered } from '../../cached.ts';
-import { SWARM_SERVICE } from '../../containers/container.ts';
-import type { Millis } from '../../ids.ts';
-import { findLabel } from '../../labels.ts';
-import { limits } from '../../limits.ts';
-import { CONFIG_ERROR } from '../../scrape-targets/config-series.ts';
+import { remembered } from '../../base/cached.ts';
+import { SWARM_SERVICE } from '../../host/containers/container.ts';
+import type { Millis } from '../../base/ids.ts';
+import { findLabel } from '../../data/model/labels.ts';
+import { limits } from '../../base/limits.ts';
+import { CONFIG_ERROR } from '../../host/scrape-targets/config-series.ts';
 import { alertKey, hostOrSubject } from '../alert-log.ts';
-import { type ObjectLabels, objectLabels } from '../alert-object.ts';
-import { JOB_SILENT_METRIC, TARGET_DOWN_METRIC } from '../built-in.ts';
-import { isServiceDown } from '../meaning.ts';
-import { isAboutScrape, replacementOf } from '../replacement.ts';
-import type { Rule } from '../rule.ts';
-import { rulesOf } from '../selection.ts';
-import { isCritical, rankOf } from '../severity.ts';
-import { jobsOf, sentJobsOf, type Timed, watchesOffline } from '../stand-ins.ts';
+import { type ObjectLabels, objectLabels } from '../causes/alert-object.ts';
+import { JOB_SILENT_METRIC, TARGET_DOWN_METRIC } from '../rules/built-in.ts';
+import { isServiceDown } from '../rules/meaning.ts';
+import { isAboutScrape, replacementOf } from '../rules/replacement.ts';
+import type { Rule } from '../rules/rule.ts';
+import { rulesOf } from '../send/selection.ts';
+import { isCritical, rankOf } from '../../base/severity.ts';
+import { jobsOf, sentJobsOf, type Timed, watchesOffline } from '../send/stand-ins.ts';
 import type { Inhibition } from './inhibition.ts';
 import { hostOfNeed, isPlace, isStuckPort, meansDown, thingKeysOf } from './ties.ts';
 

@@ -1,12 +1,12 @@
 // The inhibitions that users write, as a kind of document. They mean what `inhibit_rules` mean in Alertmanager:
 //
 //   { "source": ["alertname=\"uplink-down\""], "target": ["severity!=\"critical\""], "equal": ["site"] }
-import { documentKind } from '../../control/document-kind.ts';
-import { invalidArgument, VedetteError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
-import { checkFields, listOf } from '../fields.ts';
-import { matchersOf } from '../matchers.ts';
-import { checkName } from '../rule.ts';
+import { documentKind } from '../../features/control/document-kind.ts';
+import { invalidArgument, VedetteError } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
+import { checkFields, listOf } from '../../base/fields.ts';
+import { matchersOf } from '../send/matchers.ts';
+import { checkName } from '../rules/rule.ts';
 
 /** While an alert fits `source`, those that fit `target` are held back, if they have the same values in the labels `equal`. */
 export interface Inhibition {

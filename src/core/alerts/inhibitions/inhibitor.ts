@@ -9,12 +9,12 @@
 //   3. A source that has ended holds until its targets have had the time to recover, too.
 //   4. By a built-in row, a cause does not hold what has worked under it and fails anew.
 //   5. An alert that Prometheus would not have sent, and that reaches nobody, is no source of `inhibit_rules`.
-import { cached, remembered } from '../../cached.ts';
-import type { Millis } from '../../ids.ts';
-import { limits } from '../../limits.ts';
+import { cached, remembered } from '../../base/cached.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
 import { type AgreedAlert, alertKey, type AlertLog, isFromPrometheus } from '../alert-log.ts';
-import type { Rule } from '../rule.ts';
-import type { Timed } from '../stand-ins.ts';
+import type { Rule } from '../rules/rule.ts';
+import type { Timed } from '../send/stand-ins.ts';
 import { type Row, settlingMs } from './built-in.ts';
 import type { Inhibition } from './inhibition.ts';
 import { type Outages, outagesIn } from './naming.ts';

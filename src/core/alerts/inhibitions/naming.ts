@@ -1,14 +1,14 @@
 // What the message about a cause says of the alerts that it holds back. Its delivery records that, so a new leader knows who was told of what.
 //
 // A message also names things whose alerts are still to come, such as the checks behind a router. These then need no further message.
-import { cached } from '../../cached.ts';
-import { hash32 } from '../../hash.ts';
-import type { Millis } from '../../ids.ts';
-import { limits } from '../../limits.ts';
+import { cached } from '../../base/cached.ts';
+import { hash32 } from '../../base/hash.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
 import { type AgreedAlert, alertKey, type AlertLog, type Delivery } from '../alert-log.ts';
-import { recoveryMs, type Rule } from '../rule.ts';
-import { isCritical } from '../severity.ts';
-import type { Timed } from '../stand-ins.ts';
+import { recoveryMs, type Rule } from '../rules/rule.ts';
+import { isCritical } from '../../base/severity.ts';
+import type { Timed } from '../send/stand-ins.ts';
 import { isSameOutage, repeatsDown, swarmServiceOf } from './built-in.ts';
 import { meansDown, thingKeysOf } from './ties.ts';
 

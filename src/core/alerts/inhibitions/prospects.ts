@@ -2,20 +2,20 @@
 // so an alert waits for the prospects that would hold it back, and a message names those that it would hold back.
 //
 // Invariant: an alert waits for a bounded time, and only until its parent has been seen to work since the alert began.
-import { cached } from '../../cached.ts';
-import type { Check } from '../../checks/check.ts';
-import type { Verdict } from '../../checks/vote.ts';
-import type { Millis } from '../../ids.ts';
-import { instanceName } from '../../instances.ts';
-import { labelsOfHost } from '../../labels.ts';
-import { limits } from '../../limits.ts';
-import { matchHosts } from '../../own-hosts.ts';
+import { cached } from '../../base/cached.ts';
+import type { Check } from '../../features/checks/check.ts';
+import type { Verdict } from '../../features/checks/vote.ts';
+import type { Millis } from '../../base/ids.ts';
+import { instanceName } from '../../base/instances.ts';
+import { labelsOfHost } from '../../data/model/labels.ts';
+import { limits } from '../../base/limits.ts';
+import { matchHosts } from '../../data/model/own-hosts.ts';
 import { type AgreedAlert, alertKey } from '../alert-log.ts';
-import { isServiceDown } from '../meaning.ts';
-import type { Rule } from '../rule.ts';
-import type { Selectable } from '../selection.ts';
-import { isCritical } from '../severity.ts';
-import type { Timed } from '../stand-ins.ts';
+import { isServiceDown } from '../rules/meaning.ts';
+import type { Rule } from '../rules/rule.ts';
+import type { Selectable } from '../send/selection.ts';
+import { isCritical } from '../../base/severity.ts';
+import type { Timed } from '../send/stand-ins.ts';
 import { NOT_YET } from './built-in.ts';
 import { Index, type Table } from './table.ts';
 import { checkLagMs, NO_TIES, type Surroundings, type TiedHost, tiesOf } from './ties.ts';

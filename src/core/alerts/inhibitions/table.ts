@@ -1,14 +1,14 @@
 // Joins the built-in inhibitions and those of users into one table, and finds the alerts that meet in a row.
 //
 // Each side of a row gives an alert some keys. A source and a target meet if they share one, so no step compares all pairs of alerts.
-import { cached } from '../../cached.ts';
-import { labelOf } from '../../names.ts';
+import { cached } from '../../base/cached.ts';
+import { labelOf } from '../../data/model/names.ts';
 import { isFromInhibitRules } from '../alertmanager/inhibit-rules.ts';
 import { labelsOfAlert } from '../alertmanager/routed.ts';
-import { parseMatchers } from '../matchers.ts';
-import type { Rule } from '../rule.ts';
-import { type Labels, selectAlerts, valuesOf } from '../selection.ts';
-import type { Timed } from '../stand-ins.ts';
+import { parseMatchers } from '../send/matchers.ts';
+import type { Rule } from '../rules/rule.ts';
+import { type Labels, selectAlerts, valuesOf } from '../send/selection.ts';
+import type { Timed } from '../send/stand-ins.ts';
 import { BUILT_IN_ROWS, type Row } from './built-in.ts';
 import type { Inhibition } from './inhibition.ts';
 

@@ -4,24 +4,24 @@
 //   check shop ─┬─ needs ─▶ port 443 of web-1 ◀──────┬─ nginx-down
 //               │           unit nginx.service ◀─────┴─ unit-failed
 //               └─ if 502 ─▶ upstream of port 443 ◀──── nginx-upstream-down, or the failure of what listens on its port
-import type { Check } from '../../checks/check.ts';
-import { endpointOf, type FindHost, type NamedHost, ownerOf } from '../../checks/owner.ts';
-import { lacksUpstream } from '../../checks/probe.ts';
-import type { Verdict } from '../../checks/vote.ts';
-import type { Millis } from '../../ids.ts';
-import { instanceName } from '../../instances.ts';
-import { findLabel } from '../../labels.ts';
-import { limits } from '../../limits.ts';
-import { isLoopback } from '../../loopback.ts';
-import { serviceNamed } from '../../services/catalog.ts';
-import type { HostService, PortUnits } from '../../services/host-service.ts';
-import { serverAt } from '../../waits/follow.ts';
+import type { Check } from '../../features/checks/check.ts';
+import { endpointOf, type FindHost, type NamedHost, ownerOf } from '../../features/checks/owner.ts';
+import { lacksUpstream } from '../../features/checks/probe.ts';
+import type { Verdict } from '../../features/checks/vote.ts';
+import type { Millis } from '../../base/ids.ts';
+import { instanceName } from '../../base/instances.ts';
+import { findLabel } from '../../data/model/labels.ts';
+import { limits } from '../../base/limits.ts';
+import { isLoopback } from '../../base/net/loopback.ts';
+import { serviceNamed } from '../../host/services/catalog.ts';
+import type { HostService, PortUnits } from '../../data/model/host-service.ts';
+import { serverAt } from '../../host/waits/follow.ts';
 import type { Ties } from '../alert-log.ts';
-import { TARGET_DOWN_METRIC } from '../built-in.ts';
-import { rangeOf } from '../parsed-query.ts';
-import type { Rule } from '../rule.ts';
-import type { Selectable } from '../selection.ts';
-import { watchesOffline } from '../stand-ins.ts';
+import { TARGET_DOWN_METRIC } from '../rules/built-in.ts';
+import { rangeOf } from '../rules/parsed-query.ts';
+import type { Rule } from '../rules/rule.ts';
+import type { Selectable } from '../send/selection.ts';
+import { watchesOffline } from '../send/stand-ins.ts';
 import { serversOf, type Traffic } from './traffic.ts';
 
 export interface TiedHost extends NamedHost {

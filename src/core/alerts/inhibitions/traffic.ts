@@ -1,13 +1,13 @@
 // Who has lately been a client of whom, and which sites have visitors. It is the evidence that ties a symptom to a server that has failed.
 //
 //   site shop ─▶ nginx on lb ─▶ shop.service on web-1 ─▶ PostgreSQL on db-1
-import { cached } from '../../cached.ts';
-import { isLoopback } from '../../loopback.ts';
-import { hostIdFrom } from '../../instances.ts';
-import type { Labels } from '../../labels.ts';
-import { limits } from '../../limits.ts';
-import { serviceNamed } from '../../services/catalog.ts';
-import { type Fleet, serverAt } from '../../waits/follow.ts';
+import { cached } from '../../base/cached.ts';
+import { isLoopback } from '../../base/net/loopback.ts';
+import { hostIdFrom } from '../../base/instances.ts';
+import type { Labels } from '../../data/model/labels.ts';
+import { limits } from '../../base/limits.ts';
+import { serviceNamed } from '../../host/services/catalog.ts';
+import { type Fleet, serverAt } from '../../host/waits/follow.ts';
 
 /** By host: the labels of the series in the answer to `TRAFFIC_QUERY`. */
 export interface Traffic {

@@ -4,9 +4,9 @@
 //                        └─ a gap ──┘└──── the range ─────┘ full again
 //
 // A gap is judged by the rhythm of the source. Only gaps that end after the alert began count, so a young series has none.
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import type { Labels } from '../promql/samples.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import type { Labels } from '../../data/promql/samples.ts';
 
 /** What has arrived from the series with these labels, in the time that was asked for. */
 export interface Track {

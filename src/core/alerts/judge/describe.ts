@@ -1,17 +1,17 @@
 // Says what an alert is about, in the fields that are recorded and sent.
-import type { Check } from '../checks/check.ts';
-import { shownUrl } from '../checks/secrets.ts';
-import { instanceName } from '../instances.ts';
-import { limits } from '../limits.ts';
-import { VERBATIM } from '../names.ts';
-import { shownName } from '../own-hosts.ts';
-import type { Alert } from './alert-log.ts';
+import type { Check } from '../../features/checks/check.ts';
+import { shownUrl } from '../../features/checks/secrets.ts';
+import { instanceName } from '../../base/instances.ts';
+import { limits } from '../../base/limits.ts';
+import { VERBATIM } from '../../data/model/names.ts';
+import { shownName } from '../../data/model/own-hosts.ts';
+import type { Alert } from '../alert-log.ts';
 import { type Finding, hostOf, type SeriesValue } from './findings.ts';
-import { nameAt } from './notification.ts';
-import { isSetByRule, TEMPLATE_ERROR } from './prometheus-templates.ts';
-import type { Rule } from './rule.ts';
-import { alertText, inParentheses } from './text.ts';
-import { cutText } from '../cut-text.ts';
+import { nameAt } from '../messages/notification.ts';
+import { isSetByRule, TEMPLATE_ERROR } from '../rules/prometheus-templates.ts';
+import type { Rule } from '../rules/rule.ts';
+import { alertText, inParentheses } from '../rules/text.ts';
+import { cutText } from '../../base/text/cut-text.ts';
 
 export type Description = Pick<Alert, 'host' | 'text' | 'labels' | 'annotations' | 'severity'>;
 

@@ -2,11 +2,11 @@
 //
 // A series joins like an alert of its own: when it has been beyond the threshold for the rule's `for`. It leaves when it has been normal or
 // missing for that time, and at least as long as rows may be late. So a series that flaps is announced once.
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
 import { markOf, type SeriesValue } from './findings.ts';
 import { levelOf } from './level.ts';
-import type { Rule } from './rule.ts';
+import type { Rule } from '../rules/rule.ts';
 
 export interface FailingSeries {
   /** The value for `Alert.series`. */

@@ -6,12 +6,12 @@
 //
 // Invariant: an alert that began for a whole host keeps its id when its rule changes to `each: series`, as built-in rules do in an upgrade.
 // It goes on for the series that were failing then. Other series get alerts of their own.
-import { hash32 } from '../hash.ts';
-import type { Labels } from '../labels.ts';
-import { seriesKey } from '../names.ts';
+import { hash32 } from '../../base/hash.ts';
+import type { Labels } from '../../data/model/labels.ts';
+import { seriesKey } from '../../data/model/names.ts';
 import { levelOf } from './level.ts';
-import type { Rule } from './rule.ts';
-import { cutText } from '../cut-text.ts';
+import type { Rule } from '../rules/rule.ts';
+import { cutText } from '../../base/text/cut-text.ts';
 
 export interface SeriesValue {
   /** Tells the series of a subject apart (`keyOf`). */

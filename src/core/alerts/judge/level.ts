@@ -1,5 +1,5 @@
 // Compares a value with the thresholds of a rule.
-import type { Rule } from './rule.ts';
+import type { Rule } from '../rules/rule.ts';
 
 /** `breached`: beyond `threshold`. `near`: beyond `recover` only, which neither begins nor ends an alert. */
 type Level = 'breached' | 'near' | 'normal';

@@ -2,9 +2,9 @@
 //
 // The rules of Prometheus may be thousands. Each round takes only its share of them, those that have waited longest, so that they spread
 // over their intervals.
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import type { Rule } from './rule.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import type { Rule } from '../rules/rule.ts';
 import { USED_UP_MS } from './verdict.ts';
 
 /** The least time between two evaluations. */

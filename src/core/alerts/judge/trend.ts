@@ -1,5 +1,5 @@
 // Predicts a value with a straight line through the points (least squares).
-import type { Millis } from '../ids.ts';
+import type { Millis } from '../../base/ids.ts';
 
 /** The number of points in the window. */
 export const TREND_STEPS = 12;

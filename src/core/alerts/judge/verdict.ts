@@ -4,10 +4,10 @@
 //   1. Late or missing rows look like a recovery. So an alert that has fired takes no step toward its end before the rows have arrived,
 //      and its sources have reported.
 //   2. They can also breach a rule. So no alert begins while the brokers may be the reason, or fires on the old samples of a silent source.
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
 import { levelOf } from './level.ts';
-import { recoveryMs, type Rule } from './rule.ts';
+import { recoveryMs, type Rule } from '../rules/rule.ts';
 
 export type Verdict =
   /** `forMs` is the time for which the verdict must last before the alert fires, or ends. */

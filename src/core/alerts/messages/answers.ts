@@ -1,6 +1,6 @@
 // What the answer of a service means: has the message arrived, and if not, is another attempt worth it?
-import type { Millis } from '../../ids.ts';
-import { MINUTE_MS } from '../../units.ts';
+import type { Millis } from '../../base/ids.ts';
+import { MINUTE_MS } from '../../base/text/units.ts';
 import { kindOf } from '../receivers/all.ts';
 import { type Answer, type Fault, faultOfStatus } from '../receivers/kind.ts';
 import type { ReceiverKind } from '../receivers/kind-names.ts';

@@ -1,14 +1,14 @@
 // What messages of all kinds say about an alert, besides its text.
-import type { Millis } from '../../ids.ts';
-import { limits } from '../../limits.ts';
-import { tellingLine } from '../../log-lines/choose-lines.ts';
-import { ageText } from '../../units.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { tellingLine } from '../../host/log-lines/choose-lines.ts';
+import { ageText } from '../../base/text/units.ts';
 import { isFromPrometheus } from '../alert-log.ts';
-import { linkMark } from '../link-mark.ts';
-import type { NotifiedAlert } from '../notification.ts';
+import { linkMark } from './link-mark.ts';
+import type { NotifiedAlert } from './notification.ts';
 import { heldDetail } from './held.ts';
 import { clip } from './markup.ts';
-import { isUrl, toUrl } from '../../url.ts';
+import { isUrl, toUrl } from '../../base/net/url.ts';
 import type { Receiver } from '../receivers/receiver.ts';
 
 /** A longer link would leave no room for the text. */

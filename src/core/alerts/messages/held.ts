@@ -3,13 +3,13 @@
 //   Holds back 22 alerts: host-offline of 20 hosts (db-1, web-1, …); Check shop is down: timeout; …
 //   Held back 1 alert: …                   these have ended, and no message has named them
 //   May also affect: check api
-import { cached } from '../../cached.ts';
-import { limits } from '../../limits.ts';
-import { shownName } from '../../own-hosts.ts';
-import { countText } from '../../units.ts';
+import { cached } from '../../base/cached.ts';
+import { limits } from '../../base/limits.ts';
+import { shownName } from '../../data/model/own-hosts.ts';
+import { countText } from '../../base/text/units.ts';
 import { alertId, hostOrSubject } from '../alert-log.ts';
 import type { Naming } from '../inhibitions/naming.ts';
-import type { NotifiedAlert } from '../notification.ts';
+import type { NotifiedAlert } from './notification.ts';
 import { clip, oneLine } from './markup.ts';
 
 type Namings = readonly Pick<NotifiedAlert, 'holds' | 'ties'>[];

@@ -4,13 +4,13 @@
 //   md0 has 1 of 2 disks.
 //   🔴 200 hosts are offline                             … or many that differ only in their host
 //   db-1, db-2, web-1 and 197 more
-import { cached } from '../../cached.ts';
-import type { Millis } from '../../ids.ts';
-import { limits } from '../../limits.ts';
-import { shownName } from '../../own-hosts.ts';
-import { ageText } from '../../units.ts';
-import { nameAt, type NotifiedAlert, oldestFirst } from '../notification.ts';
-import { DEFAULT_SEVERITY } from '../rule.ts';
+import { cached } from '../../base/cached.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { shownName } from '../../data/model/own-hosts.ts';
+import { ageText } from '../../base/text/units.ts';
+import { nameAt, type NotifiedAlert, oldestFirst } from './notification.ts';
+import { DEFAULT_SEVERITY } from '../rules/rule.ts';
 import {
   acknowledgementOf,
   causeText,
@@ -23,7 +23,7 @@ import {
   runbookOf,
   safeLink,
 } from './facts.ts';
-import { rankOf, URGENCIES } from '../severity.ts';
+import { rankOf, URGENCIES } from '../../base/severity.ts';
 import { heldLines, symptomLines } from './held.ts';
 import { clip, cut, type Markup, oneLine } from './markup.ts';
 import type { Receiver } from '../receivers/receiver.ts';

@@ -1,15 +1,15 @@
 // An alert as a receiver is told of it. messages/ makes the messages.
-import type { Millis } from '../ids.ts';
-import type { LogLine } from '../log-lines/lines.ts';
-import { shownName } from '../own-hosts.ts';
-import { ageText } from '../units.ts';
-import { type Acknowledgement, type AgreedAlert, alertId } from './alert-log.ts';
-import type { GroupName } from './alertmanager/routed.ts';
-import { builtInRules } from './built-in.ts';
-import type { Cause } from './cause.ts';
-import type { Naming } from './inhibitions/naming.ts';
-import type { Rule } from './rule.ts';
-import { adviceOf, endText, resolvedText } from './text.ts';
+import type { Millis } from '../../base/ids.ts';
+import type { LogLine } from '../../host/log-lines/lines.ts';
+import { shownName } from '../../data/model/own-hosts.ts';
+import { ageText } from '../../base/text/units.ts';
+import { type Acknowledgement, type AgreedAlert, alertId } from '../alert-log.ts';
+import type { GroupName } from '../alertmanager/routed.ts';
+import { builtInRules } from '../rules/built-in.ts';
+import type { Cause } from '../causes/cause.ts';
+import type { Naming } from '../inhibitions/naming.ts';
+import type { Rule } from '../rules/rule.ts';
+import { adviceOf, endText, resolvedText } from '../rules/text.ts';
 import { sentLabels } from './sent-labels.ts';
 
 type Recorded =

@@ -1,7 +1,7 @@
 // Messages about alerts, in the form and the size that each kind of receiver accepts.
-import type { Millis } from '../../ids.ts';
+import type { Millis } from '../../base/ids.ts';
 import { integrationPayload } from '../alertmanager/payloads.ts';
-import type { NotifiedAlert } from '../notification.ts';
+import type { NotifiedAlert } from './notification.ts';
 import { kindOf } from '../receivers/all.ts';
 import { entriesOf, messageText, titleOf } from './message-text.ts';
 import type { Receiver } from '../receivers/receiver.ts';

@@ -1,5 +1,5 @@
 // Says whose alerts a change of receivers affects, although the change may not name them.
-import type { Millis } from '../../ids.ts';
+import type { Millis } from '../../base/ids.ts';
 import { onlyMembersOf, type Receivers, type Routings } from './roster.ts';
 import { membersOf } from './rotation.ts';
 import { standingOf } from './standing.ts';

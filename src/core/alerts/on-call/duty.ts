@@ -4,13 +4,13 @@
 //   1. A receiver that is off duty takes no alert away from a fallback.
 //   2. Whoever comes on duty gets the alerts that are not acknowledged, also those of which they were told in an earlier shift.
 //   3. An alert for which nobody is on duty waits for the next who is. They hear of it even if it has ended by then.
-import type { Millis } from '../../ids.ts';
+import type { Millis } from '../../base/ids.ts';
 import type { AgreedAlert } from '../alert-log.ts';
 import { isMuted } from '../alertmanager/route-tree.ts';
 import { routesTo } from '../alertmanager/routed.ts';
-import { isRoutedTo, routeOf } from '../routing.ts';
-import type { Rule } from '../rule.ts';
-import type { Selectable } from '../selection.ts';
+import { isRoutedTo, routeOf } from '../send/routing.ts';
+import type { Rule } from '../rules/rule.ts';
+import type { Selectable } from '../send/selection.ts';
 import { type Receivers, type Roster, rostersOf, type Way } from './roster.ts';
 
 /** The fields that say whether an alert was acknowledged before somebody's shift. */

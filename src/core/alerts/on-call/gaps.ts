@@ -1,7 +1,7 @@
 // Finds the times at which nobody is on duty for the alerts of a receiver or a rotation, and words them.
-import type { Millis } from '../../ids.ts';
-import { shortList } from '../../units.ts';
-import { type Match, routeOf } from '../routing.ts';
+import type { Millis } from '../../base/ids.ts';
+import { shortList } from '../../base/text/units.ts';
+import { type Match, routeOf } from '../send/routing.ts';
 import { type Receivers, type Roster, rostersOf } from './roster.ts';
 import { wallText } from './wall-clock.ts';
 

@@ -1,9 +1,9 @@
 // The hours of a receiver: `during` is a list of weekly windows (weekly.ts). Without it, a receiver is always on duty.
-import { invalidArgument, VedetteError } from '../../errors.ts';
-import type { Millis } from '../../ids.ts';
-import { limits } from '../../limits.ts';
-import { orError } from '../fields.ts';
-import { isWithin, nextChange, parseWeekly, type Weekly } from '../weekly.ts';
+import { invalidArgument, VedetteError } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { orError } from '../../base/fields.ts';
+import { isWithin, nextChange, parseWeekly, type Weekly } from '../send/weekly.ts';
 
 /** A single window is accepted, too. @throws VedetteError INVALID_ARGUMENT naming `during`. */
 export function parseDuring(written: unknown): Weekly[] {

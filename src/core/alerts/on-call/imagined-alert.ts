@@ -1,11 +1,11 @@
 // The alert of a drill. It has the fields that describe.ts would give a real one, as far as they are known without a series.
-import type { Millis } from '../../ids.ts';
-import { instanceName } from '../../instances.ts';
-import { HOUR_MS } from '../../units.ts';
+import type { Millis } from '../../base/ids.ts';
+import { instanceName } from '../../base/instances.ts';
+import { HOUR_MS } from '../../base/text/units.ts';
 import { type AgreedAlert, alertFromProto, type Ties } from '../alert-log.ts';
-import { hostOf, keyOf } from '../findings.ts';
-import { parseRule, type Rule } from '../rule.ts';
-import type { Labels } from '../selection.ts';
+import { hostOf, keyOf } from '../judge/findings.ts';
+import { parseRule, type Rule } from '../rules/rule.ts';
+import type { Labels } from '../send/selection.ts';
 
 export interface Imagined {
   readonly rule: string;

@@ -6,10 +6,10 @@
 //   1. The `match` and `fallback` of a member say what it gets by itself. They do not limit what it gets from a rotation.
 //   2. A member with neither gets nothing by itself, unless a rule names it.
 //   3. Rotations that contain each other lead to nobody.
-import { cached, remembered } from '../../cached.ts';
-import type { Millis } from '../../ids.ts';
-import { limits } from '../../limits.ts';
-import { routeOf, type Routing } from '../routing.ts';
+import { cached, remembered } from '../../base/cached.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { routeOf, type Routing } from '../send/routing.ts';
 import { isDuring, nextEdge } from './hours.ts';
 import { membersOf, turnAt } from './rotation.ts';
 import type { Receiver } from '../receivers/receiver.ts';

@@ -7,14 +7,14 @@
 //   1. Shifts follow the clocks of the zone. So a handover stays at its hour, and a shift is shorter or longer if the clocks are set in it.
 //   2. An override moves no shift. Of several overrides at one time, the last in the list counts.
 //   3. The shifts of a receiver that does not exist go to the next one in the list.
-import { remembered } from '../../cached.ts';
-import { invalidArgument } from '../../errors.ts';
-import type { Millis } from '../../ids.ts';
-import { limits } from '../../limits.ts';
-import { DAY_MS, durationText } from '../../units.ts';
-import { checkFields, inside, listOf, spanWithin, textOf } from '../fields.ts';
-import { checkName } from '../rule.ts';
-import { checkZone } from '../weekly.ts';
+import { remembered } from '../../base/cached.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { DAY_MS, durationText } from '../../base/text/units.ts';
+import { checkFields, inside, listOf, spanWithin, textOf } from '../../base/fields.ts';
+import { checkName } from '../rules/rule.ts';
+import { checkZone } from '../send/weekly.ts';
 import { lasting } from './hours.ts';
 import { lacksOffset, momentIn, momentOf, wallAt } from './wall-clock.ts';
 

@@ -1,5 +1,5 @@
 // The fields of a receiver's answer that say who is on duty now and next.
-import type { Millis } from '../../ids.ts';
+import type { Millis } from '../../base/ids.ts';
 import { routeTimesOf } from '../alertmanager/route-tree.ts';
 import { type Receivers, type Roster, rostersOf } from './roster.ts';
 import { membersOf } from './rotation.ts';

@@ -1,7 +1,7 @@
 // Converts between moments and what the clocks of a time zone show. A wall time is a `Millis` that reads as that time in UTC.
-import type { Millis } from '../../ids.ts';
-import { DAY_MS, parseDate } from '../../units.ts';
-import { DAYS, offsetAt } from '../weekly.ts';
+import type { Millis } from '../../base/ids.ts';
+import { DAY_MS, parseDate } from '../../base/text/units.ts';
+import { DAYS, offsetAt } from '../send/weekly.ts';
 
 export const wallAt = (zone: string, at: Millis): Millis => at + offsetAt(zone, at);
 

@@ -1,10 +1,10 @@
 // What is wrong with the hours and rotations of a set of receivers. Brokers say it about the stored ones, and `alerts check` about a file.
-import { didYouMean } from '../../did-you-mean.ts';
-import { invalidArgument } from '../../errors.ts';
-import type { Millis } from '../../ids.ts';
+import { didYouMean } from '../../base/text/did-you-mean.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
 import { allRoutes } from '../alertmanager/route-tree.ts';
-import type { Rule } from '../rule.ts';
-import { zoneWarnings } from '../unclear-zones.ts';
+import type { Rule } from '../rules/rule.ts';
+import { zoneWarnings } from '../send/unclear-zones.ts';
 import { audienceWarnings } from './changes.ts';
 import { type Gap, gapsOf, gapsText } from './gaps.ts';
 import { type Receivers, rostersOf } from './roster.ts';

@@ -1,9 +1,9 @@
 // http://alertmanager:9093/api/v2/alerts
-import { limits } from '../../limits.ts';
-import { MINUTE_MS } from '../../units.ts';
+import { limits } from '../../base/limits.ts';
+import { MINUTE_MS } from '../../base/text/units.ts';
 import { managerLabels } from '../alertmanager/labels.ts';
 import { managerAnnotations, pageOf } from '../messages/facts.ts';
-import { type NotifiedAlert, oldestFirst } from '../notification.ts';
+import { type NotifiedAlert, oldestFirst } from '../messages/notification.ts';
 import type { Kind, Message } from './kind.ts';
 
 function alertJson({ receiver, now }: Message, alert: NotifiedAlert): object {

@@ -1,5 +1,5 @@
 // smtp://user:password@mail.example.com:587/?from=vedette@example.com&to=ops@example.com
-import { helloOf } from '../../url.ts';
+import { helloOf } from '../../base/net/url.ts';
 import { plain } from '../messages/markup.ts';
 import { bytesOf, type Kind } from './kind.ts';
 

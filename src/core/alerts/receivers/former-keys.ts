@@ -1,12 +1,12 @@
 // PagerDuty drops the end of an incident unless it comes with the key that opened it. So a receiver remembers its former keys, and each
 // delivery records where it went. Both need the feature `pagerduty-keys`.
-import { hash32 } from '../hash.ts';
-import { isObject } from '../is-object.ts';
-import { limits } from '../limits.ts';
-import type { Delivery } from './alert-log.ts';
-import { parseReceiver } from './receiver.ts';
-import { kindOf } from './receivers/all.ts';
-import type { Receiver } from './receivers/receiver.ts';
+import { hash32 } from '../../base/hash.ts';
+import { isObject } from '../../base/is-object.ts';
+import { limits } from '../../base/limits.ts';
+import type { Delivery } from '../alert-log.ts';
+import { parseReceiver } from './parse-receiver.ts';
+import { kindOf } from './all.ts';
+import type { Receiver } from './receiver.ts';
 
 const NO_KEY = 1;
 

@@ -1,7 +1,7 @@
 // What a kind of receiver declares. Each kind is a file in this folder, and all.ts lists them.
-import type { Millis } from '../../ids.ts';
+import type { Millis } from '../../base/ids.ts';
 import type { Entry, TextFormat } from '../messages/message-text.ts';
-import type { NotifiedAlert } from '../notification.ts';
+import type { NotifiedAlert } from '../messages/notification.ts';
 import type { Receiver } from './receiver.ts';
 
 export interface Message {

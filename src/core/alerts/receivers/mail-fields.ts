@@ -1,13 +1,13 @@
 // The URL of an e-mail receiver as separate fields, for forms and exports. Only the URL is stored.
-import { type Fields, HIDDEN, refuseChangedHidden } from '../control/document-kind.ts';
-import { invalidArgument } from '../errors.ts';
-import { decoded } from '../http-url.ts';
-import { isObject } from '../is-object.ts';
-import { isUrl, toUrl } from '../url.ts';
-import { maskedUrl } from './receiver.ts';
-import { kindOf } from './receivers/all.ts';
-import { mailAddresses } from './receivers/email.ts';
-import type { Receiver } from './receivers/receiver.ts';
+import { type Fields, HIDDEN, refuseChangedHidden } from '../../features/control/document-kind.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import { decoded } from '../../base/net/http-url.ts';
+import { isObject } from '../../base/is-object.ts';
+import { isUrl, toUrl } from '../../base/net/url.ts';
+import { maskedUrl } from './parse-receiver.ts';
+import { kindOf } from './all.ts';
+import { mailAddresses } from './email.ts';
+import type { Receiver } from './receiver.ts';
 
 export interface MailFields {
   readonly server: string;

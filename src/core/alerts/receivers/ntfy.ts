@@ -1,10 +1,10 @@
 // https://ntfy.sh/TOPIC
-import { invalidArgument } from '../../errors.ts';
-import { shownName } from '../../own-hosts.ts';
-import { toUrl } from '../../url.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import { shownName } from '../../data/model/own-hosts.ts';
+import { toUrl } from '../../base/net/url.ts';
 import { occasionOf, pageOf, safeLink } from '../messages/facts.ts';
 import { clip, oneLine, plain } from '../messages/markup.ts';
-import { type Urgency, urgencyOf } from '../severity.ts';
+import { type Urgency, urgencyOf } from '../../base/severity.ts';
 import { bytesOf, isQuiet, type Kind, type Message } from './kind.ts';
 
 const TITLE_LENGTH_MAX = 200;

@@ -1,15 +1,15 @@
 // https://events.pagerduty.com/v2/enqueue, with the integration key as `secret`.
-import { invalidArgument } from '../../errors.ts';
-import { hash32 } from '../../hash.ts';
-import { limits } from '../../limits.ts';
-import { shownName } from '../../own-hosts.ts';
-import { toUrl } from '../../url.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import { hash32 } from '../../base/hash.ts';
+import { limits } from '../../base/limits.ts';
+import { shownName } from '../../data/model/own-hosts.ts';
+import { toUrl } from '../../base/net/url.ts';
 import { hostOrSubject } from '../alert-log.ts';
 import { causeText, descriptionOf, lineOf, logTextsOf, pageOf, runbookOf, safeLink } from '../messages/facts.ts';
 import { heldDetail, symptomLines } from '../messages/held.ts';
 import { clip, cut, oneLine } from '../messages/markup.ts';
-import type { NotifiedAlert } from '../notification.ts';
-import { urgencyOf } from '../severity.ts';
+import type { NotifiedAlert } from '../messages/notification.ts';
+import { urgencyOf } from '../../base/severity.ts';
 import { bytesOf, type Kind } from './kind.ts';
 import type { Receiver } from './receiver.ts';
 

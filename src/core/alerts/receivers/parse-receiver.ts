@@ -1,18 +1,18 @@
 // Receivers of notifications. A receiver is a URL, which also determines its kind (receivers/), unless `kind` is given. The URL contains a secret, so it
 // is never shown in full.
-import type { Fields } from '../control/document-kind.ts';
-import { didYouMean } from '../did-you-mean.ts';
-import { invalidArgument } from '../errors.ts';
-import { isObject } from '../is-object.ts';
-import { decoded, isHttp, isProxyUrl } from '../http-url.ts';
-import { checkLogin } from '../url-login.ts';
-import { parseIntegration } from './alertmanager/integration.ts';
-import { parseRotation } from './on-call/rotation.ts';
-import { kindAt, kindOf, RECEIVER_KINDS } from './receivers/all.ts';
-import { parseRouting, ROUTING_FIELDS } from './routing.ts';
-import { checkFields, switchOf, textOf } from './fields.ts';
-import { isUrl, toUrl } from '../url.ts';
-import type { Receiver } from './receivers/receiver.ts';
+import type { Fields } from '../../features/control/document-kind.ts';
+import { didYouMean } from '../../base/text/did-you-mean.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import { isObject } from '../../base/is-object.ts';
+import { decoded, isHttp, isProxyUrl } from '../../base/net/http-url.ts';
+import { checkLogin } from '../../base/net/url-login.ts';
+import { parseIntegration } from '../alertmanager/integration.ts';
+import { parseRotation } from '../on-call/rotation.ts';
+import { kindAt, kindOf, RECEIVER_KINDS } from './all.ts';
+import { parseRouting, ROUTING_FIELDS } from '../send/routing.ts';
+import { checkFields, switchOf, textOf } from '../../base/fields.ts';
+import { isUrl, toUrl } from '../../base/net/url.ts';
+import type { Receiver } from './receiver.ts';
 
 export const NO_PROXY = 'none';
 

@@ -1,8 +1,8 @@
 // The fields that a receiver has, but does not use. They get a warning, and no error, because earlier releases stored them.
-import { ESCAPE_LOGIN, hasUnescapedLogin } from '../url-login.ts';
-import { toUrl } from '../url.ts';
-import { kindOf } from './receivers/all.ts';
-import type { Receiver } from './receivers/receiver.ts';
+import { ESCAPE_LOGIN, hasUnescapedLogin } from '../../base/net/url-login.ts';
+import { toUrl } from '../../base/net/url.ts';
+import { kindOf } from './all.ts';
+import type { Receiver } from './receiver.ts';
 
 const hasLogin = ({ username, password }: URL): boolean => username !== '' || password !== '';
 

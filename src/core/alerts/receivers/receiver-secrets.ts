@@ -1,12 +1,12 @@
 // Answers hide the secrets of a receiver, so a change need not repeat them.
-import { type Fields, HIDDEN, refuseChangedHidden, type Secrets } from '../control/document-kind.ts';
-import { invalidArgument } from '../errors.ts';
-import { hideSettings, restoreSettings } from './alertmanager/hidden-settings.ts';
+import { type Fields, HIDDEN, refuseChangedHidden, type Secrets } from '../../features/control/document-kind.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import { hideSettings, restoreSettings } from '../alertmanager/hidden-settings.ts';
 import { hasMailFields, shownMail, withMailUrl } from './mail-fields.ts';
-import { isRotation, maskedUrl } from './receiver.ts';
-import { kindAt, kindOf } from './receivers/all.ts';
-import { isUrl, toUrl } from '../url.ts';
-import type { Receiver } from './receivers/receiver.ts';
+import { isRotation, maskedUrl } from './parse-receiver.ts';
+import { kindAt, kindOf } from './all.ts';
+import { isUrl, toUrl } from '../../base/net/url.ts';
+import type { Receiver } from './receiver.ts';
 
 export const shownReceiver = ({ kind, url, secret, ca, former: _, routed: __, proxy, ...open }: Receiver) => ({
   ...{ kind, url: maskedUrl(url), ...open },

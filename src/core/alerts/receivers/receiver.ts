@@ -1,6 +1,6 @@
 // A receiver of notifications, as it is stored.
 import type { Rotation } from '../on-call/rotation.ts';
-import type { Routing } from '../routing.ts';
+import type { Routing } from '../send/routing.ts';
 import type { ReceiverKind } from './kind-names.ts';
 
 export interface Receiver extends Routing {

@@ -1,5 +1,5 @@
 // https://api.telegram.org/botTOKEN/sendMessage?chat_id=…
-import { toUrl } from '../../url.ts';
+import { toUrl } from '../../base/net/url.ts';
 import { html } from '../messages/markup.ts';
 import { isQuiet, type Kind } from './kind.ts';
 

@@ -1,10 +1,10 @@
 // Any URL that takes JSON.
-import { hash32 } from '../../hash.ts';
-import { limits } from '../../limits.ts';
+import { hash32 } from '../../base/hash.ts';
+import { limits } from '../../base/limits.ts';
 import { hostOrSubject } from '../alert-log.ts';
 import { explainedText, linkOf, pageOf } from '../messages/facts.ts';
 import { heldFields } from '../messages/held.ts';
-import { type NotifiedAlert, oldestFirst } from '../notification.ts';
+import { type NotifiedAlert, oldestFirst } from '../messages/notification.ts';
 import type { Kind } from './kind.ts';
 import type { Receiver } from './receiver.ts';
 

@@ -1,8 +1,8 @@
 // The built-in rules about the brokers and their work: the cluster, its storage, its rules and its receivers.
-import { MINUTE_MS } from '../units.ts';
+import { MINUTE_MS } from '../../base/text/units.ts';
 import { type Entries, type Entry, isTrue } from './things/entry.ts';
 
-/** Selects the hosts under which the brokers report their own metrics (core/own-hosts.ts). */
+/** Selects the hosts under which the brokers report their own metrics (core/data/model/own-hosts.ts). */
 const ofEachBroker = (metric: string): Entry => ({ metric, hosts: ['vedette/*'] });
 const ofAllBrokers = (metric: string): Entry => ({ ...ofEachBroker(metric), together: true });
 const SURGE = { window: '1h', threshold: 3, recover: 1.5 };

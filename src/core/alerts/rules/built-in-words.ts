@@ -1,6 +1,6 @@
 // The conditions of the built-in rules in words. They follow a changed threshold or waiting time.
-import { exact, sizeText } from '../rounding.ts';
-import { durationText } from '../units.ts';
+import { exact, sizeText } from '../../base/text/rounding.ts';
+import { durationText } from '../../base/text/units.ts';
 import { builtInRules } from './built-in.ts';
 import type { Rule } from './rule.ts';
 

@@ -1,6 +1,6 @@
 // Rules that every cluster has. A rule of the same name replaces one of these, or changes some of its fields (stored-rule.ts).
-import { SERVICE_RULES } from '../../../gen/services/rules.ts';
-import { UPKEEP_RULES } from '../upkeep/rules.ts';
+import { SERVICE_RULES } from '../../../../gen/services/rules.ts';
+import { UPKEEP_RULES } from '../../features/upkeep/rules.ts';
 import { BROKER_RULES } from './broker-rules.ts';
 import { HOST_RULES } from './host-rules.ts';
 import { type Meaning, NO_MEANING } from './meaning.ts';
@@ -189,5 +189,5 @@ export const builtInRules: ReadonlyMap<string, Rule> = new Map(
   Array.from(BUILT_IN, ([name, { rule }]) => [name, rule]),
 );
 
-/** The names of all built-in alerts. Two have no rule, because nothing can be recorded while they last (actors/alerts/unrecorded-alarm.ts). */
+/** The names of all built-in alerts. Two have no rule, because nothing can be recorded while they last (actors/alerts/send/unrecorded-alarm.ts). */
 export const builtInAlerts: readonly string[] = [...builtInRules.keys(), 'no-quorum', 'no-writes'];

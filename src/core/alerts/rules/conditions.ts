@@ -1,9 +1,9 @@
 // What a rule compares, from its parsed query. Two rules make the same comparison if they compare the same value in the same direction.
 //
 //   100 * max(a{job="x"}) / b > 80 and c == 1   ─▶   (a / b) is above
-import { isGlob, parseSelector, splitSelectors } from '../names.ts';
-import { type Binary, COMPARISONS, type Expr, type Matcher, withoutParens } from '../promql/syntax.ts';
-import { remembered } from '../cached.ts';
+import { isGlob, parseSelector, splitSelectors } from '../../data/model/names.ts';
+import { type Binary, COMPARISONS, type Expr, type Matcher, withoutParens } from '../../data/promql/syntax.ts';
+import { remembered } from '../../base/cached.ts';
 import { exactValue, exprOf } from './parsed-query.ts';
 import { type Rule, THRESHOLD_NONE } from './rule.ts';
 

@@ -1,7 +1,7 @@
 // The built-in rules about the resources and parts of a host. Thresholds follow the mixin of node_exporter where it has the same rule.
 //
 // Invariant: a selector also matches the series of release 0.1.0, and a message can be read without the labels that these lack.
-import { CONFIG_ERROR } from '../scrape-targets/config-series.ts';
+import { CONFIG_ERROR } from '../../host/scrape-targets/config-series.ts';
 import { type Entries, type Entry, IS_SET, UNIT, withFailure } from './things/entry.ts';
 
 const MOUNT = '{labels.system.filesystem.mountpoint}';

@@ -1,6 +1,6 @@
 // What the alerts of a rule mean. Other code asks these fields, and never the name, the query or the message of a rule.
-import type { Feature } from '../control/features.ts';
-import type { Millis } from '../ids.ts';
+import type { Feature } from '../../features/control/features.ts';
+import type { Millis } from '../../base/ids.ts';
 
 export const MEANS = ['down', 'refuses', 'full', 'restarts', 'stuck', 'behind', 'killed'] as const;
 

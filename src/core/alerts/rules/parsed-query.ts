@@ -1,10 +1,10 @@
 // The query of a rule is parsed here, once. No other code looks at its text.
-import { remembered } from '../cached.ts';
-import { VedetteError } from '../errors.ts';
-import type { Millis } from '../ids.ts';
-import { parsePromql } from '../promql/parse.ts';
-import { type Expr, type Matcher, withoutParens } from '../promql/syntax.ts';
-import { orError } from './fields.ts';
+import { remembered } from '../../base/cached.ts';
+import { VedetteError } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { parsePromql } from '../../data/promql/parse.ts';
+import { type Expr, type Matcher, withoutParens } from '../../data/promql/syntax.ts';
+import { orError } from '../../base/fields.ts';
 import type { Rule } from './rule.ts';
 
 /** Null without a query, and for a stored one that this release refuses. Its rule fails. */
@@ -30,7 +30,7 @@ export const exactValue = (matchers: readonly Matcher[], name: string): string |
 export const matchersOf = (rule: Rule): Matcher[] =>
   partsOf(exprOf(rule)).flatMap((part) => (part.type === 'selector' ? part.matchers : []));
 
-/** Leaves out the quoted names that no selector of core/names.ts can hold. */
+/** Leaves out the quoted names that no selector of core/data/model/names.ts can hold. */
 export const metricsInQuery = (rule: Rule): string[] =>
   [...new Set(matchersOf(rule).flatMap((matcher) => exactValue([matcher], '__name__') ?? []))].filter((name) =>
     /^[\w.:]+$/.test(name),

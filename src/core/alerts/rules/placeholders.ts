@@ -1,6 +1,6 @@
 // The placeholders in a rule's own text, such as `{host}`. text.ts fills them in.
-import { nearest } from '../did-you-mean.ts';
-import { invalidArgument } from '../errors.ts';
+import { nearest } from '../../base/text/did-you-mean.ts';
+import { invalidArgument } from '../../base/errors.ts';
 
 const PLACEHOLDERS = ['host', 'value', 'threshold', 'metric', 'rule', 'for', 'reason'];
 

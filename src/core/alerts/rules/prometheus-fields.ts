@@ -1,8 +1,8 @@
 // What an alert rule or a recording rule keeps from its rule file of Prometheus. It is stored in the rule's field `prometheus`.
-import { invalidArgument } from '../errors.ts';
-import type { Millis } from '../ids.ts';
-import { durationText } from '../units.ts';
-import { checkFields, labelsOf, spanOf, textOf, wrongValue } from './fields.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { durationText } from '../../base/text/units.ts';
+import { checkFields, labelsOf, spanOf, textOf, wrongValue } from '../../base/fields.ts';
 
 type Texts = Readonly<Record<string, string>>;
 

@@ -1,15 +1,15 @@
 // The labels and annotations of an alert, as Prometheus makes them from a series and the templates of a rule.
-import { remembered } from '../cached.ts';
-import { VedetteError } from '../errors.ts';
-import { limits } from '../limits.ts';
-import { labelOf, sortedLabels } from '../names.ts';
-import type { Surroundings } from '../templates/functions.ts';
-import { parseTemplate, type Template } from '../templates/parse.ts';
-import { alertData, renderTemplate } from '../templates/render.ts';
-import { orError } from './fields.ts';
+import { remembered } from '../../base/cached.ts';
+import { VedetteError } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
+import { labelOf, sortedLabels } from '../../data/model/names.ts';
+import type { Surroundings } from '../../features/templates/functions.ts';
+import { parseTemplate, type Template } from '../../features/templates/parse.ts';
+import { alertData, renderTemplate } from '../../features/templates/render.ts';
+import { orError } from '../../base/fields.ts';
 import type { PrometheusFields } from './prometheus-fields.ts';
 import type { Rule } from './rule.ts';
-import { cutText } from '../cut-text.ts';
+import { cutText } from '../../base/text/cut-text.ts';
 
 type Texts = Readonly<Record<string, string>>;
 type Parsed = readonly (readonly [name: string, template: Template | VedetteError])[];

@@ -1,23 +1,23 @@
 // Recording rules as people write them: { "promql": "avg by (zone) (load)", "every": "1m" }
-import { builtInRules } from '../alerts/built-in.ts';
-import { checkFields, labelsOf, textOf } from '../alerts/fields.ts';
-import { NAMED_BY } from '../alerts/host-rules.ts';
-import { metricsInQuery } from '../alerts/parsed-query.ts';
+import { builtInRules } from './built-in.ts';
+import { checkFields, labelsOf, textOf } from '../../base/fields.ts';
+import { NAMED_BY } from './host-rules.ts';
+import { metricsInQuery } from './parsed-query.ts';
 import {
   checkLabelNames,
   type PrometheusFields,
   parsePrometheusFields,
   prometheusJson,
-} from '../alerts/prometheus-fields.ts';
-import { checkPromql, checkRuleName, type Rule } from '../alerts/rule.ts';
-import { documentKind } from '../control/document-kind.ts';
-import { invalidArgument } from '../errors.ts';
-import type { Millis } from '../ids.ts';
-import { objectBehind } from '../kubernetes/rule-source.ts';
-import { limits } from '../limits.ts';
-import { parseSelector, splitSelectors } from '../names.ts';
-import { fromPromqlLabels } from '../prometheus/series.ts';
-import { durationOf, durationText } from '../units.ts';
+} from './prometheus-fields.ts';
+import { checkPromql, checkRuleName, type Rule } from './rule.ts';
+import { documentKind } from '../../features/control/document-kind.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { objectBehind } from '../../host/kubernetes/rule-source.ts';
+import { limits } from '../../base/limits.ts';
+import { parseSelector, splitSelectors } from '../../data/model/names.ts';
+import { fromPromqlLabels } from '../../data/prometheus/series.ts';
+import { durationOf, durationText } from '../../base/text/units.ts';
 
 export interface RecordingRule {
   /** The metric of the results, unless `prometheus` names another one. */

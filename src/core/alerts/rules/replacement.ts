@@ -1,7 +1,7 @@
 // Finds the built-in rules that a user's rule replaces: those that it names, and those whose comparison it makes (conditions.ts).
-import { remembered } from '../cached.ts';
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
+import { remembered } from '../../base/cached.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
 import { builtInRules, HOST_OFFLINE_METRIC, TARGET_DOWN_METRIC } from './built-in.ts';
 import { comparesLike, conditionsOf } from './conditions.ts';
 import { exactValue, rangeOf } from './parsed-query.ts';

@@ -1,9 +1,9 @@
 // Finds the series that a rule reads, and how far back. evidence.ts asks whether they have been reported for that time.
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import { LOOKBACK_MS } from '../promql/evaluate.ts';
-import type { RecordingRule } from '../promql/recording-rule.ts';
-import type { Aggregation, Binary, Call, Expr, Matcher, Selector } from '../promql/syntax.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { LOOKBACK_MS } from '../../data/promql/evaluate.ts';
+import type { RecordingRule } from './recording-rule.ts';
+import type { Aggregation, Binary, Call, Expr, Matcher, Selector } from '../../data/promql/syntax.ts';
 import { isBuiltInMetric } from './built-in.ts';
 import { exactValue, exprOf } from './parsed-query.ts';
 import { isSetByRule } from './prometheus-templates.ts';

@@ -1,12 +1,12 @@
 // Alert rules as PromQL, for programs that read rules from Prometheus's API. The query is only an approximation.
 //
 //   { "metric": "system.cpu.utilization", "window": "1m", "threshold": 0.9 }  ─▶  avg_over_time(system_cpu_utilization_ratio[1m]) > 0.9
-import { parseFunction } from '../compute/functions.ts';
-import { hostMetrics } from '../host-metrics.ts';
-import { parseSelector, splitSelectors } from '../names.ts';
-import { operatorAcross } from '../prometheus/across.ts';
-import { promqlLabel, promqlName } from '../prometheus/names.ts';
-import { durationText } from '../units.ts';
+import { parseFunction } from '../../data/compute/functions.ts';
+import { hostMetrics } from '../../data/model/host-metrics.ts';
+import { parseSelector, splitSelectors } from '../../data/model/names.ts';
+import { operatorAcross } from '../../data/prometheus/across.ts';
+import { promqlLabel, promqlName } from '../../data/prometheus/names.ts';
+import { durationText } from '../../base/text/units.ts';
 import { exprOf } from './parsed-query.ts';
 import { type Rule, THRESHOLD_NONE } from './rule.ts';
 

@@ -5,16 +5,16 @@
 //
 //   { "promql": "sum by (instance) (rate(http_errors_total[5m]))", "threshold": 5 }
 //   { "promql": "up == 0", "for": "5m" }                 as in Prometheus: an alert for whatever the query returns
-import { invalidArgument, renameField, VedetteError } from '../errors.ts';
-import type { Millis } from '../ids.ts';
-import { isObject } from '../is-object.ts';
-import { objectBehind } from '../kubernetes/rule-source.ts';
-import { limits } from '../limits.ts';
-import { matchSeries } from '../names.ts';
-import { typeOf } from '../promql/check.ts';
-import { parsePromql } from '../promql/parse.ts';
-import { durationText, sizeOf } from '../units.ts';
-import { checkFields, labelsOf, listOf, spanOf, switchOf, textOf, wrongValue } from './fields.ts';
+import { invalidArgument, renameField, VedetteError } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { isObject } from '../../base/is-object.ts';
+import { objectBehind } from '../../host/kubernetes/rule-source.ts';
+import { limits } from '../../base/limits.ts';
+import { matchSeries } from '../../data/model/names.ts';
+import { typeOf } from '../../data/promql/check.ts';
+import { parsePromql } from '../../data/promql/parse.ts';
+import { durationText, sizeOf } from '../../base/text/units.ts';
+import { checkFields, labelsOf, listOf, spanOf, switchOf, textOf, wrongValue } from '../../base/fields.ts';
 import { type Declared, MEANS, type Meaning, NO_MEANING } from './meaning.ts';
 import { type PrometheusFields, parsePrometheusFields, prometheusJson } from './prometheus-fields.ts';
 import { checkTemplate } from './placeholders.ts';
@@ -27,7 +27,7 @@ export interface Rule extends Meaning {
   readonly name: string;
   /** A PromQL query; '' if there is none. With a query, `metric` is PROMQL_METRIC, and the query selects and combines the series itself. */
   readonly promql: string;
-  /** A series selector (core/names.ts). */
+  /** A series selector (core/data/model/names.ts). */
   readonly metric: string;
   /** The function that reduces the samples in the window to one value. */
   readonly fn: string;

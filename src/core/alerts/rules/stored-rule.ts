@@ -1,9 +1,9 @@
 // Reads and stores rules. A changed built-in rule is stored as `{"changes": {"threshold": 0.5}}`, so it follows later releases in its other
 // fields. Without the format `release-0.5` it is a whole copy. Such a copy keeps its values, because nobody knows which of them a user chose.
-import type { Feature } from '../control/features.ts';
-import { didYouMean } from '../did-you-mean.ts';
-import { invalidArgument } from '../errors.ts';
-import { isObject } from '../is-object.ts';
+import type { Feature } from '../../features/control/features.ts';
+import { didYouMean } from '../../base/text/did-you-mean.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import { isObject } from '../../base/is-object.ts';
 import { BUILT_IN, HOST_OFFLINE_METRIC, MACHINE_OFFLINE_METRIC } from './built-in.ts';
 import { narrows } from './conditions.ts';
 import { DEFAULT_SEVERITY, parseRule, parseStoredRule, type Rule, type RuleJson, ruleJson } from './rule.ts';

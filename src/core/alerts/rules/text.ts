@@ -1,18 +1,18 @@
 // The text of an alert. A rule may have its own text, with placeholders: `The queue of {host} has {value} jobs`. If that names no label, the
 // text says which series of the host it is about: `DiskFull of web-1: 0.03 (device=sda1)`.
-import { hostMetrics } from '../host-metrics.ts';
-import { labelOf, parseSelector, sortedLabels, splitSelectors, VERBATIM } from '../names.ts';
-import { shownName } from '../own-hosts.ts';
-import { fromPromqlLabels } from '../prometheus/series.ts';
-import { apart, exact, finerSizeText, significant, WHOLES } from '../rounding.ts';
-import { shellWord } from '../services/shell.ts';
-import { durationText } from '../units.ts';
-import type { AgreedAlert } from './alert-log.ts';
-import type { SeriesValue } from './findings.ts';
-import { levelOf } from './level.ts';
+import { hostMetrics } from '../../data/model/host-metrics.ts';
+import { labelOf, parseSelector, sortedLabels, splitSelectors, VERBATIM } from '../../data/model/names.ts';
+import { shownName } from '../../data/model/own-hosts.ts';
+import { fromPromqlLabels } from '../../data/prometheus/series.ts';
+import { apart, exact, finerSizeText, significant, WHOLES } from '../../base/text/rounding.ts';
+import { shellWord } from '../../host/services/shell.ts';
+import { durationText } from '../../base/text/units.ts';
+import type { AgreedAlert } from '../alert-log.ts';
+import type { SeriesValue } from '../judge/findings.ts';
+import { levelOf } from '../judge/level.ts';
 import { isServiceDown } from './meaning.ts';
 import type { Rule } from './rule.ts';
-import { cutText } from '../cut-text.ts';
+import { cutText } from '../../base/text/cut-text.ts';
 import { PLACEHOLDER, LABEL } from './placeholders.ts';
 
 /** The Collector has some of the agent's metrics with these labels. */

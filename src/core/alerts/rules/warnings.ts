@@ -1,17 +1,17 @@
 // Warnings about valid rules that probably do not do what was meant. Such a rule may work later, once a host reports its metric.
-import { parseFunction } from '../compute/functions.ts';
-import { foreignHint, foreignLabelHint, foreignLabelWarnings } from '../foreign-patterns.ts';
-import type { SeriesDefinition } from '../frame.ts';
-import { hostMetrics } from '../host-metrics.ts';
-import { findLabel, type Labels, matchValues } from '../labels.ts';
-import { misplacedLabels } from '../misplaced-labels.ts';
-import { isGlob, labelsOfSelectors, matchNames, parseSelector } from '../names.ts';
-import { nearestMetric } from '../nearest-metric.ts';
-import { matchHosts, namesOfHost } from '../own-hosts.ts';
-import { exact } from '../rounding.ts';
+import { parseFunction } from '../../data/compute/functions.ts';
+import { foreignHint, foreignLabelHint, foreignLabelWarnings } from '../../base/text/foreign-patterns.ts';
+import type { SeriesDefinition } from '../../data/model/frame.ts';
+import { hostMetrics } from '../../data/model/host-metrics.ts';
+import { findLabel, type Labels, matchValues } from '../../data/model/labels.ts';
+import { misplacedLabels } from '../../data/model/misplaced-labels.ts';
+import { isGlob, labelsOfSelectors, matchNames, parseSelector } from '../../data/model/names.ts';
+import { nearestMetric } from '../../data/model/nearest-metric.ts';
+import { matchHosts, namesOfHost } from '../../data/model/own-hosts.ts';
+import { exact } from '../../base/text/rounding.ts';
 import { templateProblems } from './prometheus-templates.ts';
 import type { Rule } from './rule.ts';
-import type { Silence } from './silence.ts';
+import type { Silence } from '../send/silence.ts';
 import { unitOf } from './text.ts';
 
 const AGENT_COUNTERS = Object.entries(hostMetrics).flatMap(([name, { kind }]) => (kind === 'counter' ? [name] : []));

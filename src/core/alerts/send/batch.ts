@@ -1,10 +1,10 @@
 // The alerts that go to a receiver together: what it is told of them, and what is recorded afterwards.
-import { cached } from '../cached.ts';
-import type { ControlChange } from '../control/control-state.ts';
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import { tellingLine } from '../log-lines/choose-lines.ts';
-import type { Excerpts } from '../log-lines/excerpts.ts';
+import { cached } from '../../base/cached.ts';
+import type { ControlChange } from '../../features/control/control-state.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { tellingLine } from '../../host/log-lines/choose-lines.ts';
+import type { Excerpts } from '../causes/excerpts.ts';
 import {
   activeAlert,
   type AgreedAlert,
@@ -12,17 +12,17 @@ import {
   type AlertLog,
   hasFurtherSeries,
   shownAcknowledgement,
-} from './alert-log.ts';
-import type { GroupName } from './alertmanager/routed.ts';
-import { findCauses } from './cause.ts';
+} from '../alert-log.ts';
+import type { GroupName } from '../alertmanager/routed.ts';
+import { findCauses } from '../causes/cause.ts';
 import { deliveryOf, type Dispatch, type Due } from './dispatch.ts';
-import { formerTargetOf, targetOf } from './former-keys.ts';
+import { formerTargetOf, targetOf } from '../receivers/former-keys.ts';
 import { groupOf, isRaising } from './gathering.ts';
-import { isPlace, meansDown, thingKeysOf } from './inhibitions/ties.ts';
-import { isServiceDown } from './meaning.ts';
-import { type NotifiedAlert, toNotification } from './notification.ts';
-import { kindOf } from './receivers/all.ts';
-import type { Receiver } from './receivers/receiver.ts';
+import { isPlace, meansDown, thingKeysOf } from '../inhibitions/ties.ts';
+import { isServiceDown } from '../rules/meaning.ts';
+import { type NotifiedAlert, toNotification } from '../messages/notification.ts';
+import { kindOf } from '../receivers/all.ts';
+import type { Receiver } from '../receivers/receiver.ts';
 
 /** A receiver, and the state in which its messages are made. */
 export interface Addressee {

@@ -7,19 +7,19 @@
 //   1. An acknowledgement stops escalations and reminders, but not the end.
 //   2. A receiver that knows of an alert is told of its end, whatever has changed meanwhile.
 //   3. Alertmanager holds back and repeats by its own rules. So it gets the alerts of offline hosts, and no reminders.
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import { type AgreedAlert, alertKey, awaitingEnd, type Delivery } from './alert-log.ts';
-import { formerTargetOf } from './former-keys.ts';
-import { Audience, type Routable, type RoutingState } from './inhibitions/audience.ts';
-import { createInhibitor } from './inhibitions/inhibitor.ts';
-import type { Naming } from './inhibitions/naming.ts';
-import { createDuty } from './on-call/duty.ts';
-import { kindOf } from './receivers/all.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { type AgreedAlert, alertKey, awaitingEnd, type Delivery } from '../alert-log.ts';
+import { formerTargetOf } from '../receivers/former-keys.ts';
+import { Audience, type Routable, type RoutingState } from '../inhibitions/audience.ts';
+import { createInhibitor } from '../inhibitions/inhibitor.ts';
+import type { Naming } from '../inhibitions/naming.ts';
+import { createDuty } from '../on-call/duty.ts';
+import { kindOf } from '../receivers/all.ts';
 import { isInEffect, selectionOf, silencer } from './silence.ts';
 import { escalation, type Stage, STAGES, type StageState } from './stages.ts';
 import { type Timed, watchesOffline } from './stand-ins.ts';
-import type { Receiver } from './receivers/receiver.ts';
+import type { Receiver } from '../receivers/receiver.ts';
 
 export interface DispatchState extends RoutingState {
   /** Returns the alerts that these would hold back if they fired. Only the leader knows them (inhibitions/prospects.ts). */

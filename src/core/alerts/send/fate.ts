@@ -1,7 +1,7 @@
 // Answers "Why was I not told?": for each receiver, what was sent of an alert, or which stage (stages.ts) stops it.
-import type { Millis } from '../ids.ts';
-import { type AgreedAlert, alertKey, createAlertLog } from './alert-log.ts';
-import { nextSentMs } from './alertmanager/groups.ts';
+import type { Millis } from '../../base/ids.ts';
+import { type AgreedAlert, alertKey, createAlertLog } from '../alert-log.ts';
+import { nextSentMs } from '../alertmanager/groups.ts';
 import { createDispatch, deliveryOf, type Dispatch } from './dispatch.ts';
 
 export interface Fate {

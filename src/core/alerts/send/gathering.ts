@@ -1,11 +1,11 @@
 // Decides how long a message waits for more alerts. A lone alert waits for a moment. If alerts keep arriving, the first message leaves early,
 // and the rest follow together. The hosts behind a broken switch miss their third heartbeat at different times, and their message waits for
 // the last of them.
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import { type AgreedAlert, alertId } from './alert-log.ts';
-import { cleaned, labelsText, managerLabels } from './alertmanager/labels.ts';
-import type { GroupName } from './alertmanager/routed.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { type AgreedAlert, alertId } from '../alert-log.ts';
+import { cleaned, labelsText, managerLabels } from '../alertmanager/labels.ts';
+import type { GroupName } from '../alertmanager/routed.ts';
 import type { Due } from './dispatch.ts';
 import { valuesOf } from './selection.ts';
 

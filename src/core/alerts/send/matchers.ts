@@ -4,13 +4,13 @@
 //
 // Invariant: a matcher that was accepted never throws, whatever the value of a label. It decides who is told of an alert.
 import { RE2JS } from 're2js';
-import { cached, remembered } from '../cached.ts';
-import { describeError, invalidArgument } from '../errors.ts';
-import { limits } from '../limits.ts';
-import { choicesOf } from '../promql/matchers.ts';
-import { regexSize } from '../regex-size.ts';
-import type { Matcher } from '../promql/syntax.ts';
-import { cutText } from '../cut-text.ts';
+import { cached, remembered } from '../../base/cached.ts';
+import { describeError, invalidArgument } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
+import { choicesOf } from '../../data/promql/matchers.ts';
+import { regexSize } from '../../base/text/regex-size.ts';
+import type { Matcher } from '../../data/promql/syntax.ts';
+import { cutText } from '../../base/text/cut-text.ts';
 
 export interface LabelMatcher extends Matcher {
   /** @param value '' if the label is missing. */

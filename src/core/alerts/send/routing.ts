@@ -1,18 +1,18 @@
 // The fields with which a receiver chooses its alerts, and the times at which it gets them:
 //
 //   { "match": { "severity": ["critical"], "hosts": ["db-*"], "labels": { "team": "storage" } }, "after": "15m", "repeat": "4h" }
-import { remembered } from '../cached.ts';
-import { invalidArgument } from '../errors.ts';
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import { matchNames } from '../names.ts';
-import { durationOf, durationText } from '../units.ts';
-import type { Integration } from './alertmanager/integration.ts';
-import type { Routed } from './alertmanager/routed.ts';
-import { checkFields, inside, labelsOf, listOf, switchOf, wrongValue } from './fields.ts';
+import { remembered } from '../../base/cached.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { matchNames } from '../../data/model/names.ts';
+import { durationOf, durationText } from '../../base/text/units.ts';
+import type { Integration } from '../alertmanager/integration.ts';
+import type { Routed } from '../alertmanager/routed.ts';
+import { checkFields, inside, labelsOf, listOf, switchOf, wrongValue } from '../../base/fields.ts';
 import { matchersOf } from './matchers.ts';
-import { parseDuring } from './on-call/hours.ts';
-import { isSentTo, type Rule, type RuleJson } from './rule.ts';
+import { parseDuring } from '../on-call/hours.ts';
+import { isSentTo, type Rule, type RuleJson } from '../rules/rule.ts';
 import { type Labels, type Selectable, selectAlerts } from './selection.ts';
 import type { Weekly } from './weekly.ts';
 

@@ -1,18 +1,18 @@
 // Warnings about the labels and matchers with which silences and receivers select alerts. They are no errors, because a host with such a
 // label may come later.
-import { didYouMean } from '../did-you-mean.ts';
-import { foreignLabelHint } from '../foreign-patterns.ts';
-import { instanceName } from '../instances.ts';
-import { splitValues } from '../labels.ts';
-import { compileGlob } from '../names.ts';
-import { promqlLabel } from '../prometheus/names.ts';
-import { shownName } from '../own-hosts.ts';
-import { builtInAlerts } from './built-in.ts';
+import { didYouMean } from '../../base/text/did-you-mean.ts';
+import { foreignLabelHint } from '../../base/text/foreign-patterns.ts';
+import { instanceName } from '../../base/instances.ts';
+import { splitValues } from '../../data/model/labels.ts';
+import { compileGlob } from '../../data/model/names.ts';
+import { promqlLabel } from '../../data/prometheus/names.ts';
+import { shownName } from '../../data/model/own-hosts.ts';
+import { builtInAlerts } from '../rules/built-in.ts';
 import { type LabelMatcher, matcherText, parseMatchers } from './matchers.ts';
 import type { Match } from './routing.ts';
-import type { Rule } from './rule.ts';
+import type { Rule } from '../rules/rule.ts';
 import type { Labels, Selectable } from './selection.ts';
-import { foreignNameWarnings, type KnownNames, USE_MATCHERS, WARNINGS_MAX } from './warnings.ts';
+import { foreignNameWarnings, type KnownNames, USE_MATCHERS, WARNINGS_MAX } from '../rules/warnings.ts';
 
 export interface LabelSources {
   /** Null if the brokers cannot be asked. */

@@ -1,9 +1,9 @@
 // Selects alerts by their host and labels, for silences and receivers.
-import { instanceName } from '../instances.ts';
-import { findLabel, type Labels, matchValues, SEPARATOR, splitValues } from '../labels.ts';
-import { labelOf } from '../names.ts';
-import { matchHostNames } from '../own-hosts.ts';
-import { type Alert, hostOrSubject } from './alert-log.ts';
+import { instanceName } from '../../base/instances.ts';
+import { findLabel, type Labels, matchValues, SEPARATOR, splitValues } from '../../data/model/labels.ts';
+import { labelOf } from '../../data/model/names.ts';
+import { matchHostNames } from '../../data/model/own-hosts.ts';
+import { type Alert, hostOrSubject } from '../alert-log.ts';
 import { parseMatchers } from './matchers.ts';
 
 export type { Labels };

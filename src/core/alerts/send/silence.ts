@@ -1,13 +1,13 @@
 // Silences: while one is in effect, the alerts that it selects cause no notifications.
-import { remembered } from '../cached.ts';
-import { invalidArgument } from '../errors.ts';
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import { matchNames } from '../names.ts';
-import { durationOf, durationText, parseDate } from '../units.ts';
-import { checkFields, labelsOf, listOf, textOf, wrongValue } from './fields.ts';
+import { remembered } from '../../base/cached.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { matchNames } from '../../data/model/names.ts';
+import { durationOf, durationText, parseDate } from '../../base/text/units.ts';
+import { checkFields, labelsOf, listOf, textOf, wrongValue } from '../../base/fields.ts';
 import { matchersOf } from './matchers.ts';
-import { type RuleJson } from './rule.ts';
+import { type RuleJson } from '../rules/rule.ts';
 import { type Labels, type Selectable, rulesOf, selectAlerts } from './selection.ts';
 import { isWithin, nextChange, parseWeekly, type Weekly } from './weekly.ts';
 

@@ -7,15 +7,15 @@
 //   replacement   a user's alert tells the same. If that has reached nobody, for 15 minutes at most (inhibitions/audience.ts)
 //   inhibition    a message about the cause has named it
 //   cause         such a message is on its way, or a cause may be about to fire. That takes 5 minutes at most
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import { durationText } from '../units.ts';
-import { type AgreedAlert, hostOrSubject } from './alert-log.ts';
-import type { Audience, AudienceState, Routable } from './inhibitions/audience.ts';
-import { rostersOf } from './on-call/roster.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { durationText } from '../../base/text/units.ts';
+import { type AgreedAlert, hostOrSubject } from '../alert-log.ts';
+import type { Audience, AudienceState, Routable } from '../inhibitions/audience.ts';
+import { rostersOf } from '../on-call/roster.ts';
 import { routeOf } from './routing.ts';
-import { isSentTo } from './rule.ts';
-import { isCritical } from './severity.ts';
+import { isSentTo } from '../rules/rule.ts';
+import { isCritical } from '../../base/severity.ts';
 import { type Silence, windowOf } from './silence.ts';
 import { awaitedRule } from './stand-ins.ts';
 import type { Selectable } from './selection.ts';

@@ -1,17 +1,17 @@
 // The rules are evaluated at different times. So a built-in alert waits for a user's alert that may replace it (replacement.ts) to begin,
 // and for its own end after the end of that one.
-import { cached } from '../cached.ts';
-import { VedetteError } from '../errors.ts';
-import type { Millis } from '../ids.ts';
-import { splitValues } from '../labels.ts';
-import { limits } from '../limits.ts';
-import type { AgreedAlert, Alert } from './alert-log.ts';
-import { HOST_OFFLINE_METRIC, isBuiltInMetric, MACHINE_OFFLINE_METRIC } from './built-in.ts';
-import { conditionsOf } from './conditions.ts';
-import { orError } from './fields.ts';
-import { replacementOf } from './replacement.ts';
-import type { Rule } from './rule.ts';
-import { defaultIntervalMs } from './schedule.ts';
+import { cached } from '../../base/cached.ts';
+import { VedetteError } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { splitValues } from '../../data/model/labels.ts';
+import { limits } from '../../base/limits.ts';
+import type { AgreedAlert, Alert } from '../alert-log.ts';
+import { HOST_OFFLINE_METRIC, isBuiltInMetric, MACHINE_OFFLINE_METRIC } from '../rules/built-in.ts';
+import { conditionsOf } from '../rules/conditions.ts';
+import { orError } from '../../base/fields.ts';
+import { replacementOf } from '../rules/replacement.ts';
+import type { Rule } from '../rules/rule.ts';
+import { defaultIntervalMs } from '../judge/schedule.ts';
 import { type Selectable, selectAlerts } from './selection.ts';
 
 export type Timed = Selectable & Pick<Alert, 'beganMs' | 'firedMs' | 'waitsUntilMs'>;

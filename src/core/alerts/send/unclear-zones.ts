@@ -1,5 +1,5 @@
 // Time zones that JavaScript accepts, but that may not mean what their authors meant. It reads BST as Bangladesh, and ART as Egypt.
-import { invalidArgument } from '../errors.ts';
+import { invalidArgument } from '../../base/errors.ts';
 
 /** The zones that people mean by an abbreviation. */
 const MEANT: ReadonlyMap<string, string> = new Map(

@@ -1,11 +1,11 @@
 // Times that return every week, such as Saturdays from 02:00 to 04:00 in Berlin. A moment belongs to them if the clocks in that zone show
 // such a time. So the window is an hour shorter if summer time begins in it, and an hour longer if summer time ends in it.
-import { cached } from '../cached.ts';
-import { didYouMean } from '../did-you-mean.ts';
-import { invalidArgument } from '../errors.ts';
-import type { Millis } from '../ids.ts';
-import { DAY_MS, HOUR_MS, MINUTE_MS } from '../units.ts';
-import { checkFields, listOf, textOf, wrongValue } from './fields.ts';
+import { cached } from '../../base/cached.ts';
+import { didYouMean } from '../../base/text/did-you-mean.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../base/text/units.ts';
+import { checkFields, listOf, textOf, wrongValue } from '../../base/fields.ts';
 import { adviceAboutZone } from './unclear-zones.ts';
 
 export const DAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] as const;

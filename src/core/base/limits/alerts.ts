@@ -107,11 +107,11 @@ export const alerts = {
   perWindow: 20,
   /** Rows may be this late, for example after an outage. A series must be missing for this time before its alert ends. */
   rowsLateMs: 15_000,
-  /** Lasting trouble of the brokers puts off an alert about missing rows by at most this time (actors/alerts/excuses.ts). */
+  /** Lasting trouble of the brokers puts off an alert about missing rows by at most this time (actors/alerts/judge/excuses.ts). */
   excusedMaxMs: 5 * 60 * 1000,
   /** If a rule has no answer about an alert for this time, the wait for its `for` begins anew. */
   unobservedMaxMs: 10 * 60 * 1000,
-  /** The search for gaps in the samples of a rule, before an alert fires or ends (actors/alerts/evidence.ts). */
+  /** The search for gaps in the samples of a rule, before an alert fires or ends (actors/alerts/judge/evidence.ts). */
   evidence: {
     /** The selectors of a rule and of its recording rules. Further ones are not searched. */
     inputsMax: 50,
@@ -135,7 +135,7 @@ export const alerts = {
     /** Gaps within this time before an alert would fire, or within a longer range of its rule, do not count toward `for`. */
     pendingMaxMs: 60 * 60_000,
   },
-  /** The search for metrics that users' rules have lost (actors/alerts/blind-rules.ts). */
+  /** The search for metrics that users' rules have lost (actors/alerts/read/blind-rules.ts). */
   blindness: {
     /** Each metric is looked for this often, but only so many in a round. With more than 100 metrics, a loss is found later. */
     lookEveryMs: 10_000,
@@ -199,7 +199,7 @@ export const alerts = {
     explainedMax: 2_000,
     perEntryMax: 50,
   },
-  /** Go templates: nesting, the width in `printf`, characters in a text, and units of work (core/work.ts). More gives an error text. */
+  /** Go templates: nesting, the width in `printf`, characters in a text, and units of work (core/base/work.ts). More gives an error text. */
   templates: { depthMax: 50, widthMax: 1_000, lengthMax: 65_536, unitsMax: 2_000_000 },
   /** The failing series that an alert for a whole host remembers. Further ones are not announced. */
   seriesPerAlertMax: 1_000,

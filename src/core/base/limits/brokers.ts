@@ -112,7 +112,7 @@ export const overload = {
   reportValidMs: 30_000,
 } as const;
 
-/** What a broker concludes from its own pauses (actors/peers/slowness.ts). */
+/** What a broker concludes from its own pauses (actors/cluster/peers/slowness.ts). */
 export const slowness = {
   /** The time over which pauses are added up, and the fewest that count. */
   spanMs: 5_000,

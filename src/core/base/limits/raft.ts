@@ -58,7 +58,7 @@ export const log = {
   /** Entries that are older than this leave the cache at the next write. Followers and subscribers that keep up need them for a few seconds. */
   cacheMs: 30_000,
   /**
-   * The log may take twice the size of the entries it needs, plus this many segments. Beyond that, the cleaner (actors/stores/log/cleaner.ts)
+   * The log may take twice the size of the entries it needs, plus this many segments. Beyond that, the cleaner (actors/base/stores/log/cleaner.ts)
    * copies the entries that are still needed out of the oldest segment, so that it can be removed.
    */
   spareSegments: 4,

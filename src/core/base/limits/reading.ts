@@ -199,7 +199,7 @@ export const promql = {
   answerBytesMax: 60 * MIB,
   /** Samples that one selector may read on one broker. Unpacking them takes about half of `deadlineMs`. */
   samplesMax: 4_000_000_000,
-  /** Units of work (core/work.ts) for the windows of one function such as `quantile_over_time`. They take about as long as `deadlineMs`. */
+  /** Units of work (core/base/work.ts) for the windows of one function such as `quantile_over_time`. They take about as long as `deadlineMs`. */
   windowUnitsMax: 3_000_000_000,
   /**
    * Instructions of one regular expression, which is compiled in about 40 ms without a pause, and of all matchers in a query. A matcher with a

@@ -62,7 +62,7 @@ export const shard = {
   stampsMax: 4_096,
 } as const;
 
-/** The tick that all shards share while many slow senders report (actors/shard/tick.ts). */
+/** The tick that all shards share while many slow senders report (actors/cluster/shard/tick.ts). */
 export const tick = {
   /** The time between ticks. It divides a second, so that each second has the same ticks. */
   everyMs: 250,
@@ -79,7 +79,7 @@ export const tick = {
   sendersMax: 50_000,
 } as const;
 
-/** Rows that have arrived at a broker but are not processed yet (actors/ingest/row-queue.ts). */
+/** Rows that have arrived at a broker but are not processed yet (actors/storage/ingest/row-queue.ts). */
 export const rowQueue = {
   /** Processing time in one turn of the event loop. The rest waits for the next turn. */
   turnMs: 4,
@@ -157,7 +157,7 @@ export const ingest = {
   heartbeatMs: 5_000,
 } as const;
 
-/** How a broker that falls behind slows its agents, and how fast it admits new ones (actors/ingest/pacing.ts). */
+/** How a broker that falls behind slows its agents, and how fast it admits new ones (actors/storage/ingest/pacing.ts). */
 export const pacing = {
   /** The interval at which a broker with many agents looks whether it is behind. */
   checkEveryMs: 250,

@@ -1,4 +1,4 @@
-// Limits of the series of other programs in a broker's memory (actors/shard/series).
+// Limits of the series of other programs in a broker's memory (actors/cluster/shard/series).
 import { KIB, MIB } from './units.ts';
 
 export const series = {
@@ -39,7 +39,7 @@ export const series = {
   statusBytesMax: 1 * MIB,
 } as const;
 
-/** The figures that are derived for hosts without an agent (actors/shard/hosts/derive-figures.ts). */
+/** The figures that are derived for hosts without an agent (actors/cluster/shard/hosts/derive-figures.ts). */
 export const figures = {
   /** A shard derives figures this long after samples have arrived, but at most once in `everyMs`, because that adds an entry to its log. */
   gatherMs: 50,
@@ -59,7 +59,7 @@ export const figures = {
   samplesAtOnce: 50_000,
 } as const;
 
-/** The scrape jobs that report for a host or a target (actors/shard/hosts/watch-jobs.ts), and the alerts about them. */
+/** The scrape jobs that report for a host or a target (actors/cluster/shard/hosts/watch-jobs.ts), and the alerts about them. */
 export const jobs = {
   /** A shard looks at hosts with new samples at this interval, and at the others every `recheckMs`. It sorts their series again after `replanMs`. */
   everyMs: 1_000,

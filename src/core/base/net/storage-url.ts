@@ -10,10 +10,10 @@
 //   &ca=FILE&cert=FILE&key=FILE                                 with rediss…://, in PEM format
 //
 // Error messages never contain a password: they quote only parts of the URL that have none.
-import { didYouMean, nearest } from './did-you-mean.ts';
-import { describeError, invalidArgument, type VedetteError } from './errors.ts';
-import type { Millis } from './ids.ts';
-import { parseAddress, parseCount, parseDuration } from './units.ts';
+import { didYouMean, nearest } from '../text/did-you-mean.ts';
+import { describeError, invalidArgument, type VedetteError } from '../errors.ts';
+import type { Millis } from '../ids.ts';
+import { parseAddress, parseCount, parseDuration } from '../text/units.ts';
 
 export type RedisMode = 'single' | 'sentinel' | 'cluster';
 

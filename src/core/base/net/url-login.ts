@@ -1,6 +1,6 @@
 // Finds a password that a URL does not escape. A URL's host ends at the first / ? or #, so `http://ops:2024#Winter@db/` leads to the host `ops`
 // on port 2024. The request then goes to the wrong server, and messages show a part of the password.
-import { invalidArgument } from './errors.ts';
+import { invalidArgument } from '../errors.ts';
 import { isUrl } from './url.ts';
 
 /** What the URL takes for its login and host; the text up to the last @ that a host follows; and that host. */

@@ -1,5 +1,5 @@
 // Decodes a text file as editors and shells save it: UTF-8 or UTF-16, with or without a byte order mark, with any kind of line end.
-import { invalidArgument } from './errors.ts';
+import { invalidArgument } from '../errors.ts';
 
 /** Stands for bytes that are not valid in the file's encoding. */
 export const WRONG_BYTE = '\ufffd';

@@ -1,9 +1,9 @@
 // Measures JSON from outside before it is parsed. `JSON.parse` cannot pause or stop, and code that walks through a value overflows the stack
 // if the value is nested deeply enough.
-import { checkCount, DECODED, tooManyItems } from './decoded-size.ts';
-import { invalidArgument } from './errors.ts';
-import { limits } from './limits.ts';
-import { finish, SLICE, type Work } from './work.ts';
+import { checkCount, DECODED, tooManyItems } from '../decoded-size.ts';
+import { invalidArgument } from '../errors.ts';
+import { limits } from '../limits.ts';
+import { finish, SLICE, type Work } from '../work.ts';
 
 const [QUOTE, COMMA, BACKSLASH] = [0x22, 0x2c, 0x5c];
 const [LIST, LIST_END, OBJECT, OBJECT_END] = [0x5b, 0x5d, 0x7b, 0x7d];

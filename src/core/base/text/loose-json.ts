@@ -1,5 +1,5 @@
 // Reads the JSON of other programs, in which any field may be missing. A value of the wrong type counts as empty.
-import { isObject } from './is-object.ts';
+import { isObject } from '../is-object.ts';
 
 export type Json = Readonly<Record<string, unknown>>;
 

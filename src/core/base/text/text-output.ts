@@ -1,5 +1,5 @@
 // A long text that is turned into UTF-8 while it is written, because joining and encoding all of it at the end could not pause.
-import { joinBytes, type Work } from './work.ts';
+import { joinBytes, type Work } from '../work.ts';
 
 const PART_LENGTH = 64 * 1024;
 const encoder = new TextEncoder();

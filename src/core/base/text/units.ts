@@ -1,7 +1,7 @@
 // Parses and formats durations, sizes, addresses and lists.
-import { invalidArgument } from './errors.ts';
-import type { Millis } from './ids.ts';
-import { quotedAddress } from './secrets.ts';
+import { invalidArgument } from '../errors.ts';
+import type { Millis } from '../ids.ts';
+import { quotedAddress } from '../net/secrets.ts';
 
 export { sizeText } from './rounding.ts';
 

@@ -1,7 +1,7 @@
 // Parses the index of a block (format.ts): its directory and its pages. Every number is checked here, so readers may trust the results.
-import type { SeriesKind } from '../frame.ts';
-import type { HostId } from '../ids.ts';
-import { isObject } from '../is-object.ts';
+import type { SeriesKind } from '../model/frame.ts';
+import type { HostId } from '../../base/ids.ts';
+import { isObject } from '../../base/is-object.ts';
 import { Malformed, uint32At } from './bytes.ts';
 import { COLUMN_MAX } from './column.ts';
 import {

@@ -1,8 +1,8 @@
 // Writes a block (format.ts). Chunks go to the sink as they come, so only the index and the timelines stay in memory.
-import { cached } from '../cached.ts';
+import { cached } from '../../base/cached.ts';
 import type { RunDefinition } from '../history/series-runs.ts';
-import type { HostId } from '../ids.ts';
-import { isVerbatim, VERBATIM } from '../names.ts';
+import type { HostId } from '../../base/ids.ts';
+import { isVerbatim, VERBATIM } from '../model/names.ts';
 import type { TimesAndValues } from '../series/sorted-samples.ts';
 import type { DirectoryJson, MetricJson } from './block-index.ts';
 import { ByteWriter, uint32At } from './bytes.ts';

@@ -8,9 +8,9 @@
 //   directory  the hosts, the metrics, and which pages have them
 //
 // Each of these is a piece: it ends with its CRC-32C, so a query checks exactly what it reads.
-import { VedetteError } from '../errors.ts';
-import type { Millis } from '../ids.ts';
-import type { Crc32c } from '../log/log-format.ts';
+import { VedetteError } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import type { Crc32c } from '../raft-log/log-format.ts';
 import { ByteReader, Malformed, uint32At } from './bytes.ts';
 import type { Unpack } from './column.ts';
 

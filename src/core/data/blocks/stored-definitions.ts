@@ -1,9 +1,9 @@
 // The definitions of series in blocks. Nearly all blocks have the same ones, so each becomes one object for all blocks and queries. Its labels
 // in PromQL and its identity are kept with it, and making those takes as long as unpacking a thousand samples.
-import { cached } from '../cached.ts';
-import type { SeriesDefinition } from '../frame.ts';
+import { cached } from '../../base/cached.ts';
+import type { SeriesDefinition } from '../model/frame.ts';
 import type { RunDefinition } from '../history/series-runs.ts';
-import { isObject } from '../is-object.ts';
+import { isObject } from '../../base/is-object.ts';
 import { promqlName } from '../prometheus/names.ts';
 import { type MetricJson, type Page, parseJson } from './block-index.ts';
 import { Malformed } from './bytes.ts';

@@ -1,8 +1,8 @@
 // Turns the chunks of one series after another into arrays.
 import { firstAtLeast } from '../history/series-runs.ts';
-import type { Millis } from '../ids.ts';
+import type { Millis } from '../../base/ids.ts';
 import { NO_SAMPLES, overlaid, type TimesAndValues } from '../series/sorted-samples.ts';
-import type { Work } from '../work.ts';
+import type { Work } from '../../base/work.ts';
 import { Malformed } from './bytes.ts';
 import { type BlockFile, type Chunk, countOf, damaged, type Piece, type PieceReader } from './format.ts';
 import type { Timeline } from './format.ts';

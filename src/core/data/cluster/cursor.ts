@@ -3,10 +3,10 @@
 // gaps are reported relative to it, and a shard of which nothing was delivered yet starts there.
 //
 //   base64url of | version u8 | cluster's hash u32 | control varint | covered ms varint | shards varint | index + 1 varint per shard | crc u32 |
-import { crc32c } from './crc32c.ts';
-import { invalidArgument } from './errors.ts';
-import { hash32 } from './hash.ts';
-import type { ClusterId, LogIndex, Millis } from './ids.ts';
+import { crc32c } from '../../base/crc32c.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import { hash32 } from '../../base/hash.ts';
+import type { ClusterId, LogIndex, Millis } from '../../base/ids.ts';
 
 export interface Cursor {
   readonly control: LogIndex;

@@ -1,5 +1,5 @@
 // Explains to a sender why a group takes no writes.
-import type { BrokerId } from './ids.ts';
+import type { BrokerId } from '../../base/ids.ts';
 
 /** Names the voters with full disks, if the others are no majority. Returns null otherwise. */
 export function whyFull(voters: readonly BrokerId[], isFull: (broker: BrokerId) => boolean): string | null {

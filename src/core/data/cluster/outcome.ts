@@ -1,6 +1,6 @@
 // The outcome of a request whose response may get lost: a proposal to a group, or a request to another broker.
-import type { ErrorCode } from './errors.ts';
-import type { BrokerId } from './ids.ts';
+import type { ErrorCode } from '../../base/errors.ts';
+import type { BrokerId } from '../../base/ids.ts';
 
 export type Outcome<T> =
   | { readonly outcome: 'done'; readonly value: T }

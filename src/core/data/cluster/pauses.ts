@@ -1,7 +1,7 @@
 // The pauses of a broker: turns of the event loop that take so long that heartbeats and answers are late. Finds the cause of each, counts
 // them, and decides which are logged.
-import type { Millis } from './ids.ts';
-import { MINUTE_MS } from './units.ts';
+import type { Millis } from '../../base/ids.ts';
+import { MINUTE_MS } from '../../base/text/units.ts';
 
 const ACTIVITIES = ['rules', 'queries', 'ingest', 'applying', 'snapshots', 'history', 'other'] as const;
 export type Activity = (typeof ACTIVITIES)[number];

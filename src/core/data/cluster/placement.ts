@@ -13,9 +13,9 @@
 //      most one; with zones and few shards, by two.
 //   3. The layout depends only on the set of brokers, not on their order. A new broker moves little more than its share.
 //   4. Without zones, this algorithm must never change: the groups of existing clusters were founded with its result.
-import { assert } from './assert.ts';
-import { hash32 } from './hash.ts';
-import type { BrokerId, HostId, ShardId } from './ids.ts';
+import { assert } from '../../base/assert.ts';
+import { hash32 } from '../../base/hash.ts';
+import type { BrokerId, HostId, ShardId } from '../../base/ids.ts';
 import { spreadOverZones } from './zone-spread.ts';
 
 /** @param shards a power of two. */

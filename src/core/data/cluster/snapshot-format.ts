@@ -10,7 +10,7 @@
 //   1. A checksum covers every byte: the header's covers header and preamble, a chunk's covers its bytes, and the end record's covers the
 //      frames of all chunks, and so their order, number, lengths and checksums.
 //   2. A file without its end record is incomplete.
-import type { Crc32c } from './log/log-format.ts';
+import type { Crc32c } from '../raft-log/log-format.ts';
 
 const MAGIC = 0x504e5356;
 const FORMAT = 1;

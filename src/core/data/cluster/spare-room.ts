@@ -1,10 +1,10 @@
 // A cluster has one room for series, one for alerts, one for agents that run checks, and one for targets. A token for some hosts can fill each,
 // because it can make up hosts. So a full room has spare places. They are for the hosts that another token has crowded out.
-import { cached } from './cached.ts';
-import type { Millis } from './ids.ts';
-import { limits } from './limits.ts';
-import { isGlob } from './names.ts';
-import { matchHostNames, namesOfHost } from './own-hosts.ts';
+import { cached } from '../../base/cached.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { isGlob } from '../model/names.ts';
+import { matchHostNames, namesOfHost } from '../model/own-hosts.ts';
 
 /** For each token, the names and globs of the hosts that it may report for. */
 export type TokenHosts = () => readonly (readonly string[])[];

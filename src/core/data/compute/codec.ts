@@ -1,10 +1,10 @@
 // Wire format of requests and partial results between brokers.
-import { invalidArgument } from '../errors.ts';
-import type { ShardId } from '../ids.ts';
-import { vedette } from '../proto.ts';
-import { decodeInParts, encodeInParts } from '../proto-parts.ts';
-import { pack, unpack } from '../series-codec.ts';
-import type { Work } from '../work.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import type { ShardId } from '../../base/ids.ts';
+import { vedette } from '../proto/proto.ts';
+import { decodeInParts, encodeInParts } from '../proto/proto-parts.ts';
+import { pack, unpack } from '../model/series-codec.ts';
+import type { Work } from '../../base/work.ts';
 import { CELL } from './cells.ts';
 import { parseFunction } from './functions.ts';
 import { type PartialGroup, type PartialResult, widened } from './partial.ts';

@@ -1,6 +1,6 @@
 // The functions that reduce samples to one value.
-import { nearest } from '../did-you-mean.ts';
-import { invalidArgument } from '../errors.ts';
+import { nearest } from '../../base/text/did-you-mean.ts';
+import { invalidArgument } from '../../base/errors.ts';
 
 /** Keep the order: `Kind` in native/cells.h has the same one. */
 export const KINDS = [

@@ -1,12 +1,12 @@
 // Decides which group a sample belongs to: by the labels of its series and, where the series lacks one, of its host.
-import { cached } from '../cached.ts';
+import { cached } from '../../base/cached.ts';
 import { valueOf } from './cells.ts';
 import type { PartialGroup } from './partial.ts';
 import type { ReduceRequest } from './request.ts';
 import { encodeSeries } from './series-group.ts';
-import type { SeriesDefinition } from '../frame.ts';
-import { findLabel, matchValues } from '../labels.ts';
-import { each, type Work } from '../work.ts';
+import type { SeriesDefinition } from '../model/frame.ts';
+import { findLabel, matchValues } from '../model/labels.ts';
+import { each, type Work } from '../../base/work.ts';
 
 /** One value for each name that the request groups by (`by`); undefined if the host or series does not have it. */
 export type Key = readonly (string | undefined)[];

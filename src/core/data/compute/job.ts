@@ -4,7 +4,7 @@
 //
 // Slabs, chunks and headers are explained in slab.ts, and cells in cells.ts. A schema is the list of series in a host's rows. The group of
 // a series depends on its host and on its definition: group = hosts[host] × seriesGroups + groupOfSeries[series].
-import type { Millis } from '../ids.ts';
+import type { Millis } from '../../base/ids.ts';
 import type { ReduceFunction } from './functions.ts';
 
 export interface Job {

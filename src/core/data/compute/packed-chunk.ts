@@ -1,6 +1,6 @@
 // A chunk (slab.ts) whose columns are packed. It takes about a seventh of the memory, and never changes. native/packed.h reads it, too.
 //
-//   | where each column begins, uint32 | times | values of series 0 | values of series 1 | …         (core/series/column-codec.ts)
+//   | where each column begins, uint32 | times | values of series 0 | values of series 1 | …         (core/data/series/column-codec.ts)
 //
 // Positions are in bytes from the beginning of the chunk.
 import { ColumnCursor, columnBytesMax } from '../series/column-codec.ts';

@@ -2,8 +2,8 @@
 //
 // Invariant: merging gives the same result as if one broker held all shards. So a partial result contains accumulators, not final values,
 // and a top k includes all hosts that tie for the last place.
-import type { Millis } from '../ids.ts';
-import { each, mapped, sorted, type Work } from '../work.ts';
+import type { Millis } from '../../base/ids.ts';
+import { each, mapped, sorted, type Work } from '../../base/work.ts';
 import { CELL, mergeCell, valueOf } from './cells.ts';
 import type { ReduceFunction } from './functions.ts';
 import { firstStepOf, type ReduceRequest, stepsOf } from './request.ts';

@@ -1,15 +1,15 @@
 // A query for aggregates or for the top k hosts.
-import { invalidArgument } from '../errors.ts';
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import { durationText } from '../units.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { durationText } from '../../base/text/units.ts';
 import type { ReduceFunction } from './functions.ts';
 import type { Top } from './job.ts';
 import type { Screen } from './screen.ts';
 
 export interface ReduceRequest {
   readonly fn: ReduceFunction;
-  /** Series selectors (core/names.ts). Empty selects all. */
+  /** Series selectors (core/data/model/names.ts). Empty selects all. */
   readonly metrics: readonly string[];
   /** Names or globs. Empty selects all. */
   readonly hosts: readonly string[];

@@ -1,11 +1,11 @@
 // Reduces series one by one, with pauses: those of the series store, and those in files. A group gets its cells when its first series comes.
 import type { RollupField } from '../blocks/rollup-chunk.ts';
-import { cached } from '../cached.ts';
-import type { SeriesDefinition } from '../frame.ts';
+import { cached } from '../../base/cached.ts';
+import type { SeriesDefinition } from '../model/frame.ts';
 import { asRollups, type Span, spansOf } from '../history/spans.ts';
-import type { HostId } from '../ids.ts';
+import type { HostId } from '../../base/ids.ts';
 import { NO_SAMPLES, type TimesAndValues } from '../series/sorted-samples.ts';
-import { each, type Work } from '../work.ts';
+import { each, type Work } from '../../base/work.ts';
 import { addExtreme, addMoment, addTo, CELL, mergeCell, momentsOf, valueOf } from './cells.ts';
 import type { ReduceFunction } from './functions.ts';
 import { Groups, hostKey, joinedKey, type Key, type LabelSelection, selectLabels, seriesGroupKey } from './groups.ts';

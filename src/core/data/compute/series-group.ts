@@ -1,6 +1,6 @@
 // Grouping by `series` keeps every series apart. The key of such a group holds the whole definition of its series.
-import { cached } from '../cached.ts';
-import type { SeriesDefinition } from '../frame.ts';
+import { cached } from '../../base/cached.ts';
+import type { SeriesDefinition } from '../model/frame.ts';
 import type { ReduceRequest } from './request.ts';
 
 /** The key of a counter ends with its kind; that of a gauge does not. */

@@ -3,10 +3,10 @@
 import { type Chunk, MARKS, SAMPLES } from '../blocks/format.ts';
 import { byFirstTime, type LoadedChunks, type Unpacker } from '../blocks/unpacker.ts';
 import { isDerived } from '../host-figures/derived.ts';
-import type { Millis } from '../ids.ts';
+import type { Millis } from '../../base/ids.ts';
 import { isMeasured } from '../series/sample-record.ts';
 import { filtered, overlaid, type TimesAndValues } from '../series/sorted-samples.ts';
-import type { Work } from '../work.ts';
+import type { Work } from '../../base/work.ts';
 import type { SeriesChunks } from './found-series.ts';
 
 /** The chunks that `measuredSamples` needs. */

@@ -1,5 +1,5 @@
 // The definitions of series as files have them, with their labels as JSON.
-import type { SeriesDefinition, SeriesKind } from '../frame.ts';
+import type { SeriesDefinition, SeriesKind } from '../model/frame.ts';
 import { identityOf } from '../prometheus/selector.ts';
 
 /** A definition for writing, which needs the labels only as text. */

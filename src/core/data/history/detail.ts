@@ -6,8 +6,8 @@
 //   `uncut`          r   r   s   r   r   r   r   r   s   r             r: rollups. Those between two cuts become one summary
 //
 // Minutes whose samples have expired are always read from rollups, and the result is then an estimate. A series without rollups is exact.
-import type { Millis } from '../ids.ts';
-import { MINUTE_MS } from '../units.ts';
+import type { Millis } from '../../base/ids.ts';
+import { MINUTE_MS } from '../../base/text/units.ts';
 import { firstAtLeast } from './series-runs.ts';
 
 /** Ranges of whole minutes, ascending: the start of the first one, the time after its end, the start of the second one, and so on. */

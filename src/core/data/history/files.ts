@@ -11,8 +11,8 @@
 // A converted block that is larger than its Parquet file has the size of that file after the checksum: NAME.9f8e7d6c.70123.converted.block
 //
 // Invariant: a file whose entries are all in another file of the same directory is left over from a merge, and is never read.
-import type { LogIndex, Millis } from '../ids.ts';
-import { HOUR_MS } from '../units.ts';
+import type { LogIndex, Millis } from '../../base/ids.ts';
+import { HOUR_MS } from '../../base/text/units.ts';
 
 /** A run of log entries, both ends included. */
 export interface Part {

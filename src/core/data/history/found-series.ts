@@ -1,10 +1,10 @@
 // The questions that PromQL asks the history, and the form of its answers.
 import type { Chunk } from '../blocks/format.ts';
-import type { SeriesDefinition } from '../frame.ts';
-import type { HostId, Millis } from '../ids.ts';
+import type { SeriesDefinition } from '../model/frame.ts';
+import type { HostId, Millis } from '../../base/ids.ts';
 import type { SeriesSelector } from '../prometheus/selector.ts';
 import type { TimesAndValues } from '../series/sorted-samples.ts';
-import type { Work } from '../work.ts';
+import type { Work } from '../../base/work.ts';
 import type { Detail } from './detail.ts';
 import type { RunDefinition } from './series-runs.ts';
 

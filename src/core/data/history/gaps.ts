@@ -1,5 +1,5 @@
 // Finds the rows that a folder of history files should have, and does not. What retention has removed is no gap.
-import type { Millis } from '../ids.ts';
+import type { Millis } from '../../base/ids.ts';
 import { type HistoryFile, historyFile, overlaps } from './files.ts';
 
 /** What a broker lacks of the history of its shards. */

@@ -1,6 +1,6 @@
 // Predicts when the history will fill its disk. New files are assumed to come as in the last day, and retention removes the old ones.
-import type { Millis } from '../ids.ts';
-import { DAY_MS, HOUR_MS } from '../units.ts';
+import type { Millis } from '../../base/ids.ts';
+import { DAY_MS, HOUR_MS } from '../../base/text/units.ts';
 import { timesOfFiles } from './gaps.ts';
 import type { SizedFile } from './merge-plan.ts';
 import type { KeptFiles, Retention } from './retention.ts';

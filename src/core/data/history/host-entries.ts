@@ -1,10 +1,10 @@
 // A host entry is what a log entry has of one host: rows of an agent, or a record of another program's samples.
-import type { HostRows, SampleRecord, Schema, SeriesDefinition } from '../frame.ts';
-import type { Millis } from '../ids.ts';
-import { seriesKey } from '../names.ts';
-import { pack, unpack } from '../series-codec.ts';
+import type { HostRows, SampleRecord, Schema, SeriesDefinition } from '../model/frame.ts';
+import type { Millis } from '../../base/ids.ts';
+import { seriesKey } from '../model/names.ts';
+import { pack, unpack } from '../model/series-codec.ts';
 import { selectSamples } from '../series/sample-record.ts';
-import type { Work } from '../work.ts';
+import type { Work } from '../../base/work.ts';
 
 export type HostEntry = HostRows | SampleRecord;
 

@@ -1,7 +1,7 @@
 // A part that ends within a minute leaves two rollups of that minute. A merge joins them. Their odd counts and sums would make all
 // rollups of the series harder to pack.
 import { ROLLUP_COLUMNS, type Rollups } from '../blocks/rollup-chunk.ts';
-import { type Decimals, decimalsOf, roundTo } from '../decimals.ts';
+import { type Decimals, decimalsOf, roundTo } from '../../base/text/decimals.ts';
 import { minuteOf } from './detail.ts';
 
 /** A longer pause between two rollups, in usual steps, may have a sample that is elsewhere. An increase must pass through that sample. */

@@ -1,5 +1,5 @@
 // An index of the log entries whose rows are in no file yet. With it, a query reads only the entries that have rows that are old enough.
-import type { LogIndex, Millis } from '../ids.ts';
+import type { LogIndex, Millis } from '../../base/ids.ts';
 import type { Part } from './files.ts';
 
 /** Consecutive entries of one part. A part is the entries that become one file (part-cutter.ts). */

@@ -1,8 +1,8 @@
 // Chooses the files of a shard to merge into one. With fewer files, queries are faster. But a large file costs more to write again.
 //
 // Invariant: the plan follows from the files alone, so replicas with equal files merge them alike.
-import type { Millis } from '../ids.ts';
-import { DAY_MS } from '../units.ts';
+import type { Millis } from '../../base/ids.ts';
+import { DAY_MS } from '../../base/text/units.ts';
 import { type FileTimes, type HistoryFile, historyFile, type TimeGap } from './files.ts';
 
 export interface SizedFile extends HistoryFile {

@@ -1,8 +1,8 @@
 // Old samples are those of an import or a backfill. They may come much faster than live ones, so they need room in the history first.
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import { seriesBytes } from '../series-codec.ts';
-import { MINUTE_MS } from '../units.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { seriesBytes } from '../model/series-codec.ts';
+import { MINUTE_MS } from '../../base/text/units.ts';
 import { type HostEntry, timesOf, valueCountOf } from './host-entries.ts';
 
 /** The sizes without any compression: a time and a value, and the ten numbers of a rollup. */

@@ -9,9 +9,9 @@
 //
 // Invariant: where a part ends follows from the log alone, so all replicas store the same parts. The rule must stay the same in all
 // versions. Any change of the hour ends a part, also one backwards after a wrong clock.
-import type { LogIndex, Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import { DAY_MS, HOUR_MS } from '../units.ts';
+import type { LogIndex, Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { DAY_MS, HOUR_MS } from '../../base/text/units.ts';
 import type { Part } from './files.ts';
 import type { HostEntry } from './host-entries.ts';
 import { PartSize } from './part-size.ts';

@@ -1,7 +1,7 @@
 // Measures a part of a shard's log (part-cutter.ts): its series, and the memory that writing it will take.
 //
 // Invariant: parts end by these figures, so they must stay the same in all versions.
-import type { HostId } from '../ids.ts';
+import type { HostId } from '../../base/ids.ts';
 import { type HostEntry, valueCountOf } from './host-entries.ts';
 
 /** The history process holds a value as it came, and again with its time. */

@@ -1,6 +1,6 @@
 // The times and the number of the samples in some entries of a shard's log.
-import type { AppliedEntry } from '../frame.ts';
-import type { Millis } from '../ids.ts';
+import type { AppliedEntry } from '../model/frame.ts';
+import type { Millis } from '../../base/ids.ts';
 import { timesOf, valueCountOf } from './host-entries.ts';
 import type { TimeGap } from './files.ts';
 import { fileBytesAtMost, isBackfill } from './old-samples.ts';

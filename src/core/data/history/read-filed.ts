@@ -6,11 +6,11 @@
 //   3. Of samples with one time, one from memory wins over a recent one, that over a mark, and a mark over the others.
 import { type Chunk, countOf, MARKS, SAMPLES } from '../blocks/format.ts';
 import { byFirstTime, type LoadedChunks, Unpacker } from '../blocks/unpacker.ts';
-import type { Millis } from '../ids.ts';
+import type { Millis } from '../../base/ids.ts';
 import { isMeasured, STALE } from '../series/sample-record.ts';
 import { between, filtered, overlaid, type TimesAndValues } from '../series/sorted-samples.ts';
-import { MINUTE_MS } from '../units.ts';
-import type { Work } from '../work.ts';
+import { MINUTE_MS } from '../../base/text/units.ts';
+import type { Work } from '../../base/work.ts';
 import { type Detail, minuteOf, type Minutes, minutesAt, touches, withRanges } from './detail.ts';
 import type { FiledSamples, SampleSelection, SeriesChunks } from './found-series.ts';
 import { firstAtLeast } from './series-runs.ts';

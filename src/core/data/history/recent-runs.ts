@@ -1,12 +1,12 @@
 // Turns host entries into samples of series for a query. Unlike series-runs.ts, it can pause, and does not sort the series.
-import { cached } from '../cached.ts';
-import type { SeriesDefinition } from '../frame.ts';
-import type { HostId } from '../ids.ts';
+import { cached } from '../../base/cached.ts';
+import type { SeriesDefinition } from '../model/frame.ts';
+import type { HostId } from '../../base/ids.ts';
 import { identityOf } from '../prometheus/selector.ts';
-import { unpack } from '../series-codec.ts';
+import { unpack } from '../model/series-codec.ts';
 import { timeAt } from '../series/sample-record.ts';
 import type { TimesAndValues } from '../series/sorted-samples.ts';
-import { mapped, type Work } from '../work.ts';
+import { mapped, type Work } from '../../base/work.ts';
 import { labelsText } from './definitions.ts';
 import { type HostEntry, isRecord, valueCountOf } from './host-entries.ts';
 import { ascending, type RunDefinition } from './series-runs.ts';

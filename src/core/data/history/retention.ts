@@ -1,6 +1,6 @@
 // Chooses the files to remove: by the age of their newest sample, then by the size of all files together.
-import type { Millis } from '../ids.ts';
-import { isImpossible } from '../trusted-time.ts';
+import type { Millis } from '../../base/ids.ts';
+import { isImpossible } from '../../base/trusted-time.ts';
 import type { SizedFile } from './merge-plan.ts';
 
 export interface Retention {

@@ -1,6 +1,6 @@
 // A rollup summarises the samples of a series in one minute, or any other interval. Rollups can be combined without the samples.
-import { decimalsOf, roundTo } from '../decimals.ts';
-import type { Millis } from '../ids.ts';
+import { decimalsOf, roundTo } from '../../base/text/decimals.ts';
+import type { Millis } from '../../base/ids.ts';
 import type { SeriesRun } from './series-runs.ts';
 
 /** Columns of equal length, one row for each interval that has samples. */

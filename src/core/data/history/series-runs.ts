@@ -1,8 +1,8 @@
 // Turns host entries into samples of series: sorted by metric, labels and host, and in order of time.
-import { cached } from '../cached.ts';
-import type { HostRows, SampleRecord, Schema, SeriesDefinition } from '../frame.ts';
-import type { HostId } from '../ids.ts';
-import { unpack } from '../series-codec.ts';
+import { cached } from '../../base/cached.ts';
+import type { HostRows, SampleRecord, Schema, SeriesDefinition } from '../model/frame.ts';
+import type { HostId } from '../../base/ids.ts';
+import { unpack } from '../model/series-codec.ts';
 import { timeAt } from '../series/sample-record.ts';
 import { type HostEntry, isRecord } from './host-entries.ts';
 import { compareNames, compareTexts, labelsText } from './definitions.ts';

@@ -8,7 +8,7 @@
 // Invariant: a sample in a lasting block has no rollup, and every other one has. So no sample counts twice.
 import { type Chunk, ROLLUPS, SAMPLES } from '../blocks/format.ts';
 import type { Rollups } from '../blocks/rollup-chunk.ts';
-import type { Millis } from '../ids.ts';
+import type { Millis } from '../../base/ids.ts';
 import { NO_SAMPLES, type TimesAndValues } from '../series/sorted-samples.ts';
 import { type Minutes, touches } from './detail.ts';
 import { firstAtLeast, joined } from './series-runs.ts';

@@ -1,6 +1,6 @@
 // Combines the rollups of one series into summaries (detail.ts). Rollups may come in any order, and a minute may have several.
-import type { Millis } from '../ids.ts';
-import { MINUTE_MS } from '../units.ts';
+import type { Millis } from '../../base/ids.ts';
+import { MINUTE_MS } from '../../base/text/units.ts';
 import { type Detail, minuteOf } from './detail.ts';
 import { firstAtLeast } from './series-runs.ts';
 

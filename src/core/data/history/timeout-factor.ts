@@ -1,5 +1,5 @@
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
 
 /** The factor for the timeout of a query from `startMs` on: more than 1 if the query is likely to read files. */
 export const timeoutFactorFor = (startMs: Millis | null, now: Millis): number =>

@@ -4,7 +4,7 @@
 //   PromQL        sees them only if a selector names the label, so its answers are those of Prometheus
 //   remote write  leaves them out
 //   aggregates    never count a derived series together with its source (requests.ts)
-import type { SeriesDefinition } from '../frame.ts';
+import type { SeriesDefinition } from '../model/frame.ts';
 
 /** Its value is a `Source`. Stored data depends on both. */
 export const DERIVED_FROM = 'vedette.derived_from';

@@ -2,8 +2,8 @@
 //
 // Invariant: a counter without a last value begins at zero. The files may have earlier values that were not found, or get them from a later import.
 // After those, zero reads as a reset without growth, and any other value as a peak.
-import { cached } from '../cached.ts';
-import type { HostMetric } from '../host-metrics.ts';
+import { cached } from '../../base/cached.ts';
+import type { HostMetric } from '../model/host-metrics.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 

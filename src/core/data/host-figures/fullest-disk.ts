@@ -2,13 +2,13 @@
 // for each file system, and in each step a host has the highest result among those that can be written to.
 //
 // A fleet may have too many file systems for one result. So they are read one by one only where that matters, for a few hosts at a time.
-import { cached } from '../cached.ts';
+import { cached } from '../../base/cached.ts';
 import { CELL, valueOf } from '../compute/cells.ts';
 import { parseFunction } from '../compute/functions.ts';
 import { groupsByKey, mergeGroups, type PartialGroup, type PartialResult, widened } from '../compute/partial.ts';
 import type { ReduceRequest } from '../compute/request.ts';
-import { VedetteError } from '../errors.ts';
-import { each, type Work } from '../work.ts';
+import { VedetteError } from '../../base/errors.ts';
+import { each, type Work } from '../../base/work.ts';
 
 export const FULLEST_DISK = 'system.filesystem.host.utilization';
 export const DISK_USE = 'system.filesystem.utilization';

@@ -2,12 +2,12 @@
 //
 //   - The Collector's series have the names of the agent's. They and the series that are derived from them never count together.
 //   - Agents of release 0.1.0 report no totals of their devices. Where a host has none, the sum of its devices counts.
-import { cached } from '../cached.ts';
+import { cached } from '../../base/cached.ts';
 import { CELL, valueOf } from '../compute/cells.ts';
 import type { PartialGroup, PartialResult } from '../compute/partial.ts';
 import type { ReduceRequest } from '../compute/request.ts';
-import { parseSelector } from '../names.ts';
-import { each, type Work } from '../work.ts';
+import { parseSelector } from '../model/names.ts';
+import { each, type Work } from '../../base/work.ts';
 import { COLLECTOR_LABELS, DERIVED_FROM, SHARES, type Source, STATE_LABELS } from './derived.ts';
 import { OLD_DISKS, OLD_INTERFACES } from './devices.ts';
 

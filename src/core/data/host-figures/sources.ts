@@ -1,6 +1,6 @@
 // The figures of a host, from the series of node_exporter, windows_exporter or the receiver `hostmetrics` of the OpenTelemetry Collector.
 // Names are those of PromQL, so it does not matter by which protocol a series came.
-import { cached } from '../cached.ts';
+import { cached } from '../../base/cached.ts';
 import { cachedInGuest, shrinkableOf } from '../linux/memory.ts';
 import { isDisk } from '../linux/mounts.ts';
 import type { Source } from './derived.ts';

@@ -1,5 +1,5 @@
 // Finds the file systems that hold data among the mounts of a host. Both /proc/PID/mountinfo and /proc/PID/mounts can be read (proc(5)).
-import { cached } from '../cached.ts';
+import { cached } from '../../base/cached.ts';
 
 export interface Mount {
   readonly device: string;

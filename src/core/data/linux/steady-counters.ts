@@ -2,8 +2,8 @@
 // fall when they wrap at 32 bits, when a device is created again, when a CPU goes offline, and iowait for no visible reason.
 //
 // Invariant: a value is the kernel's plus an offset, which stays 0 until the kernel's has fallen.
-import { isObject } from '../is-object.ts';
-import { CPU_MODES, type CpuTimes, type KernelStat } from '../linux-proc.ts';
+import { isObject } from '../../base/is-object.ts';
+import { CPU_MODES, type CpuTimes, type KernelStat } from './linux-proc.ts';
 
 type Counts<Name extends string> = Readonly<Record<Name, number>>;
 

@@ -1,16 +1,16 @@
 // Checks frames from agents. A frame is a message with rows of one host. It becomes rows, a rejection with a code, or both if only some of
 // its rows are too old or too far in the future.
-import { invalidArgument, VedetteError } from './errors.ts';
+import { invalidArgument, VedetteError } from '../../base/errors.ts';
 import type { HostRows, Schema, SchemaChange, SeriesDefinition } from './frame.ts';
-import { type HostId, type Millis, parseReportedHostId } from './ids.ts';
-import { limits } from './limits.ts';
+import { type HostId, type Millis, parseReportedHostId } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
 import { isLabelName, isMetricName, isVerbatim, seriesKey } from './names.ts';
-import { vedette } from './proto.ts';
-import { fixed } from './rounding.ts';
+import { vedette } from '../proto/proto.ts';
+import { fixed } from '../../base/text/rounding.ts';
 import { applyRuns, lengthOfRuns } from './schema-change.ts';
 import { pack, selectRows, seriesBytes, seriesFromProto, unpack } from './series-codec.ts';
-import { sizeText } from './units.ts';
-import { isLongerThan, isUnicode } from './unicode.ts';
+import { sizeText } from '../../base/text/units.ts';
+import { isLongerThan, isUnicode } from '../../base/text/unicode.ts';
 
 export type RejectionCode =
   | 'bad_host_id'

@@ -1,7 +1,7 @@
 // The samples of a host. A row has one timestamp and one value for each series.
 import type { HostJob } from './host-jobs.ts';
-import type { HostId, Millis } from './ids.ts';
-import type { HostService, PortUnits } from './services/host-service.ts';
+import type { HostId, Millis } from '../../base/ids.ts';
+import type { HostService, PortUnits } from './host-service.ts';
 
 export type SeriesKind = 'gauge' | 'counter';
 

@@ -1,5 +1,5 @@
 // Durations, counted in buckets as Prometheus expects them.
-import { histogramQuantile } from './promql/histogram.ts';
+import { histogramQuantile } from '../promql/histogram.ts';
 
 /** Upper bounds of the buckets, in seconds. There is one more bucket for longer durations. */
 export const BOUNDS = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10] as const;

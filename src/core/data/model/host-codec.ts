@@ -1,10 +1,10 @@
 // Converts host records to and from protobuf.
-import { assert } from './assert.ts';
+import { assert } from '../../base/assert.ts';
 import type { AgentAddress, HostChange, HostState } from './frame.ts';
 import { jobsFromProto, jobsToProto } from './host-jobs.ts';
-import type { HostId } from './ids.ts';
-import type { vedette } from './proto.ts';
-import { listFromProto, listToProto } from './services/host-service.ts';
+import type { HostId } from '../../base/ids.ts';
+import type { vedette } from '../proto/proto.ts';
+import { listFromProto, listToProto } from './host-service.ts';
 
 const STATES: ReadonlySet<string> = new Set<HostState>([
   'unseen',

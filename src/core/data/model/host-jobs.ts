@@ -1,8 +1,8 @@
-// The jobs that report for a host or a target. The leader of its shard keeps them in its record (actors/shard/hosts/watch-jobs.ts).
-import type { Millis } from './ids.ts';
+// The jobs that report for a host or a target. The leader of its shard keeps them in its record (actors/cluster/shard/hosts/watch-jobs.ts).
+import type { Millis } from '../../base/ids.ts';
 import type { Labels } from './labels.ts';
 import { labelOf, sameLabels } from './names.ts';
-import type { vedette } from './proto.ts';
+import type { vedette } from '../proto/proto.ts';
 import { labelBytes } from './series-codec.ts';
 
 /** One `up` of a host, or the series that have the same label `job` and no `up`. */

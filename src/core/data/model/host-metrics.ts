@@ -8,7 +8,7 @@
 // Stacked devices, such as a bond and its ports, see the same bytes. `system.network.host.io` and `system.disk.host.io` count each byte
 // once. They are metrics of their own, so that a sum over the devices does not include them. Their names cannot have the word `total`:
 // PromQL would move it to the end, and give them the names of the devices' metrics.
-import type { Decimals } from './decimals.ts';
+import type { Decimals } from '../../base/text/decimals.ts';
 import type { SeriesKind } from './frame.ts';
 
 export interface MetricDefinition {

@@ -1,8 +1,8 @@
 // The services that an agent has found on its host. Its heartbeats bring the list to the leader of the shard, which keeps it in the record
 // of the host.
-import { limits } from '../limits.ts';
-import { sameLabels } from '../names.ts';
-import type { vedette } from '../proto.ts';
+import { limits } from '../../base/limits.ts';
+import { sameLabels } from './names.ts';
+import type { vedette } from '../proto/proto.ts';
 
 /** Spelled as the labels `systemd.unit.name` and `container.name` of alerts. At most one is set, and it stays while the service is down. */
 export interface RunsIn {

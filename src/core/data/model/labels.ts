@@ -2,7 +2,7 @@
 //
 // Several jobs may scrape one instance, so a label can have several values. They are kept as one text.
 import { compileGlob, labelOf } from './names.ts';
-import { promqlLabel } from './prometheus/names.ts';
+import { promqlLabel } from '../prometheus/names.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 

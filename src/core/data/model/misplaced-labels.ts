@@ -1,7 +1,7 @@
 // The braces of a selector test only the labels of series. A label of hosts in them selects nothing of those hosts, so it gets a warning.
 import type { Labels } from './labels.ts';
 import { parseSelector } from './names.ts';
-import { promqlLabel } from './prometheus/names.ts';
+import { promqlLabel } from '../prometheus/names.ts';
 
 export interface MisplacedLabels {
   readonly problem: string;

@@ -1,9 +1,9 @@
 // Names of metrics, hosts and labels, and patterns that select them. A pattern is a name or a glob (`*` matches any characters, `?` one).
 // Metric patterns may have labels in braces: `system.network.io{network.io.direction=receive}`. `{state=}` matches series without `state`.
-import { cached } from './cached.ts';
-import { invalidArgument } from './errors.ts';
+import { cached } from '../../base/cached.ts';
+import { invalidArgument } from '../../base/errors.ts';
 import type { SeriesDefinition } from './frame.ts';
-import { each, type Work } from './work.ts';
+import { each, type Work } from '../../base/work.ts';
 
 const METRIC_NAME = /^[A-Za-z_:][A-Za-z0-9_.:/-]{0,199}$/;
 const LABEL_NAME = /^[A-Za-z_][A-Za-z0-9_.:/-]{0,199}$/;

@@ -1,5 +1,5 @@
 // Suggests a metric for a name that no host reports.
-import { nearest } from './did-you-mean.ts';
+import { nearest } from '../../base/text/did-you-mean.ts';
 import type { HostMetric } from './host-metrics.ts';
 
 /** People ask for these by an everyday word. Many other metrics have the same word in their names. */

@@ -1,10 +1,10 @@
 // A metric has two spellings: as it is stored, `system.network.io`, and as PromQL shows it, `system_network_io_bytes_total`. People copy one
 // where the other is expected.
-import { cached } from './cached.ts';
+import { cached } from '../../base/cached.ts';
 import type { SeriesDefinition } from './frame.ts';
 import { hostMetrics } from './host-metrics.ts';
 import { isGlob, matchSeries, parseSelector } from './names.ts';
-import { promqlLabel, promqlName } from './prometheus/names.ts';
+import { promqlLabel, promqlName } from '../prometheus/names.ts';
 
 type Metric = Pick<SeriesDefinition, 'metric' | 'unit' | 'kind'>;
 

@@ -1,11 +1,11 @@
 // The brokers as hosts. Each reports its own metrics as the host `vedette/ID`, so that they have charts, history and alerts like those of
 // any host. Like hidden files, these hosts match only patterns that name them explicitly: `vedette/b1`, `vedette/*`.
-import type { BrokerId, HostId } from './ids.ts';
-import { instanceName, isEscapedId } from './instances.ts';
+import type { BrokerId, HostId } from '../../base/ids.ts';
+import { instanceName, isEscapedId } from '../../base/instances.ts';
 import { learnNames, matchNames } from './names.ts';
-import type { Work } from './work.ts';
+import type { Work } from '../../base/work.ts';
 
-export { NO_HOST } from './instances.ts';
+export { NO_HOST } from '../../base/instances.ts';
 
 const PREFIX = 'vedette/';
 

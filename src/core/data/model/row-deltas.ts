@@ -7,8 +7,8 @@
 // Invariants
 //   1. Both ends of a session keep its last such row. Values are compared by position, so a new schema needs no new start.
 //   2. Nothing is rounded: a value is written as steps only if the reader's arithmetic gives exactly that value.
-import { invalidArgument, type VedetteError } from './errors.ts';
-import { limits } from './limits.ts';
+import { invalidArgument, type VedetteError } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
 
 /** The steps in 1: for pages of memory, and for the decimals of host-metrics.ts. The writer takes the first that fits. */
 const SCALES = [1 / 4096, 1, 10, 100, 1e3, 1e4, 1e6] as const;

@@ -1,9 +1,9 @@
 // Converts series definitions to and from protobuf, and packed values (`HostRows.packed` in frame.ts) to and from numbers.
-import { assert } from './assert.ts';
+import { assert } from '../../base/assert.ts';
 import type { SeriesDefinition } from './frame.ts';
 import { sortedLabels } from './names.ts';
-import { vedette } from './proto.ts';
-import { sharedText } from './shared-text.ts';
+import { vedette } from '../proto/proto.ts';
+import { sharedText } from '../../base/text/shared-text.ts';
 
 /** Sorted labels, whose values are shared with other series. */
 export function sharedLabels(labels: SeriesDefinition['labels']): SeriesDefinition['labels'] {

@@ -1,5 +1,5 @@
 // Removes the series that a reader does not want from rows.
-import { cached } from './cached.ts';
+import { cached } from '../../base/cached.ts';
 import type { HostRows, Schema, SeriesDefinition } from './frame.ts';
 import { selectRows } from './series-codec.ts';
 

@@ -7,9 +7,9 @@
 //   node_load1                               ─▶ node_load1
 //
 // Invariant: a metric without a dot in its name already has its Prometheus name. So classic names from Prometheus return unchanged,
-// whatever their unit and kind; its other names are marked (`VERBATIM` in core/names.ts). Whoever stores an OpenTelemetry metric without
+// whatever their unit and kind; its other names are marked (`VERBATIM` in core/data/model/names.ts). Whoever stores an OpenTelemetry metric without
 // a dot must store `prometheusName` of it.
-import type { SeriesDefinition } from '../frame.ts';
+import type { SeriesDefinition } from '../model/frame.ts';
 
 type Metric = Pick<SeriesDefinition, 'metric' | 'unit' | 'kind'>;
 

@@ -1,9 +1,9 @@
 // Recognizes the series of node_exporter and cAdvisor in a user's queries, for the hints that name --node-metrics.
-import { shortList } from '../units.ts';
+import { shortList } from '../../base/text/units.ts';
 
 const anyOf = (words: string): string => `(?:${words.trim().split(/\s+/).join('|')})`;
 
-/** The beginnings of the names that the agent has (actors/agent/node-metrics). */
+/** The beginnings of the names that the agent has (actors/agent/watch/node-metrics). */
 const REPORTED = new RegExp(
   `^(?:node_${anyOf(`arp_ bonding_ boot_time_seconds context_switches_total cooling_device_ cpu_(?:seconds|guest|scaling|frequency|core|package)
     disk_ dmi_ edac_ entropy_ filefd_ filesystem_ forks_total hwmon_ intr_total load\\d md_ memory_(?:\\w+_bytes|HugePages_) netstat_ network_

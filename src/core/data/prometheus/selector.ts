@@ -1,15 +1,15 @@
 // Splits the matchers of a selector into those for hosts and those for their series.
-import { remembered } from '../cached.ts';
-import type { Schema, SeriesDefinition } from '../frame.ts';
-import { hash32 } from '../hash.ts';
+import { remembered } from '../../base/cached.ts';
+import type { Schema, SeriesDefinition } from '../model/frame.ts';
+import { hash32 } from '../../base/hash.ts';
 import { DERIVED_FROM_IN_PROMQL } from '../host-figures/derived.ts';
-import { formerHostId, hostIdFrom, mayBeFormerId, NO_HOST } from '../instances.ts';
-import { labelOf, seriesKey } from '../names.ts';
+import { formerHostId, hostIdFrom, mayBeFormerId, NO_HOST } from '../../base/instances.ts';
+import { labelOf, seriesKey } from '../model/names.ts';
 import { instanceOf, labelsInPromql, nameInPromql } from './series.ts';
 import { compileMatchers, resolved } from '../promql/matchers.ts';
 import type { Labels } from '../promql/samples.ts';
 import type { Matcher } from '../promql/syntax.ts';
-import { finish, mapped, SLICE, type Work } from '../work.ts';
+import { finish, mapped, SLICE, type Work } from '../../base/work.ts';
 
 export interface SeriesSelector {
   readonly matchers: readonly Matcher[];

@@ -1,9 +1,9 @@
 // Series of hosts as sets of labels, and back. The host is the label `instance`, the metric is `__name__`.
-import type { SeriesDefinition, SeriesKind } from '../frame.ts';
-import { type HostMetric, hostMetrics } from '../host-metrics.ts';
-import { instanceName, isInstance, NO_HOST } from '../instances.ts';
-import { isVerbatim, labelOf, VERBATIM } from '../names.ts';
-import { PROGRAM_NAME } from '../programs/program.ts';
+import type { SeriesDefinition, SeriesKind } from '../model/frame.ts';
+import { type HostMetric, hostMetrics } from '../model/host-metrics.ts';
+import { instanceName, isInstance, NO_HOST } from '../../base/instances.ts';
+import { isVerbatim, labelOf, VERBATIM } from '../model/names.ts';
+import { PROGRAM_NAME } from '../model/program.ts';
 import { prometheusName, promqlLabel, promqlName } from './names.ts';
 
 export type PromqlLabels = Readonly<Record<string, string>>;
@@ -88,7 +88,7 @@ const OWN_METRICS: ReadonlyMap<string, HostMetric> = new Map(
   ]),
 );
 
-/** The labels of the metrics in core/host-metrics.ts. */
+/** The labels of the metrics in core/data/model/host-metrics.ts. */
 const OWN_LABELS: ReadonlyMap<string, string> = new Map(
   [
     ...['cpu.mode', 'cpu.logical_number', 'hw.id', 'container.name', 'process.state'],

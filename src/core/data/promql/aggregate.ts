@@ -1,8 +1,8 @@
 // Aggregations such as `sum by (job) (x)` combine the series of each group, step by step.
 import { ACCUMULATORS } from './accumulators.ts';
-import { invalidArgument } from '../errors.ts';
-import { limits } from '../limits.ts';
-import { each, mapped, sorted, type Work } from '../work.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
+import { each, mapped, sorted, type Work } from '../../base/work.ts';
 import { numberText } from './literals.ts';
 import {
   checkResultSize,

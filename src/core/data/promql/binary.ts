@@ -1,8 +1,8 @@
 // Operators between vectors, and between a vector and a scalar.
-import { cached } from '../cached.ts';
-import { invalidArgument } from '../errors.ts';
-import { labelOf } from '../names.ts';
-import { each, mapped, type Work } from '../work.ts';
+import { cached } from '../../base/cached.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import { labelOf } from '../model/names.ts';
+import { each, mapped, type Work } from '../../base/work.ts';
 import { dropNames } from './label-functions.ts';
 import {
   checkHeld,

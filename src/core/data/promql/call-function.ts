@@ -1,6 +1,6 @@
 // The functions of PromQL whose arguments have one value per step. Functions of ranges are in range-functions.ts.
-import { VedetteError } from '../errors.ts';
-import { each, mapped, sorted, type Work } from '../work.ts';
+import { VedetteError } from '../../base/errors.ts';
+import { each, mapped, sorted, type Work } from '../../base/work.ts';
 import { compareValues } from './aggregate.ts';
 import { type Bucket, histogramFraction, histogramQuantile, overHistograms } from './histogram.ts';
 import { dropNames, joinEqual, labelJoin, labelReplace, sortByLabels } from './label-functions.ts';

@@ -1,10 +1,10 @@
 // Checks that the parts of a query fit together.
-import { cached } from '../cached.ts';
-import { limits } from '../limits.ts';
-import type { Work } from '../work.ts';
+import { cached } from '../../base/cached.ts';
+import { limits } from '../../base/limits.ts';
+import type { Work } from '../../base/work.ts';
 import { signatureOf, UNSUPPORTED_FUNCTIONS, type ValueType } from './functions.ts';
 import { compileMatchers, resolved } from './matchers.ts';
-import { regexSize } from '../regex-size.ts';
+import { regexSize } from '../../base/text/regex-size.ts';
 import { partsOfRegex, tooLarge } from './regex.ts';
 import { type Aggregation, type Binary, type Call, COMPARISONS, type Expr, SET_OPERATORS } from './syntax.ts';
 import { promqlError, unsupported } from './syntax-errors.ts';

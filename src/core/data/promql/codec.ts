@@ -1,12 +1,12 @@
 // Wire format of selections (select.ts) and selected series between brokers.
 import { type Part, type PartRequest, READ_FROM } from '../compute/codec.ts';
-import { invalidArgument } from '../errors.ts';
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import { vedette } from '../proto.ts';
-import { decodeInParts, encodeInParts } from '../proto-parts.ts';
-import { pack, unpack } from '../series-codec.ts';
-import type { Work } from '../work.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { vedette } from '../proto/proto.ts';
+import { decodeInParts, encodeInParts } from '../proto/proto-parts.ts';
+import { pack, unpack } from '../model/series-codec.ts';
+import type { Work } from '../../base/work.ts';
 import { partOf } from './aggregate.ts';
 import type { SelectedSeries } from './evaluate.ts';
 import { seriesUnits } from './samples.ts';

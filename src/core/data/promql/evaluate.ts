@@ -3,11 +3,11 @@
 //   parsePromql ─▶ evaluate ─ selection ─▶ brokers with the samples ─ one value per step and series ─▶ evaluate ─▶ … ─▶ result
 //
 // `evaluate` is a generator, because code in src/core cannot wait for other brokers. It yields a selection (a request for series:
-// select.ts), and continues with its series. When it yields a number, the caller may let other work run first (core/work.ts).
-import { invalidArgument } from '../errors.ts';
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import { each, mapped } from '../work.ts';
+// select.ts), and continues with its series. When it yields a number, the caller may let other work run first (core/base/work.ts).
+import { invalidArgument } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { each, mapped } from '../../base/work.ts';
 import { aggregate, type Grouping, partOf } from './aggregate.ts';
 import { combine, combineSets, scalarOperation, withScalar } from './binary.ts';
 import {

@@ -1,5 +1,5 @@
 // `histogram_quantile` and `histogram_fraction` over classic histograms: one series for each bucket, with its upper bound in the label `le`.
-import { each, sorted, type Work } from '../work.ts';
+import { each, sorted, type Work } from '../../base/work.ts';
 import { promqlNumber } from './literals.ts';
 import { filterLabels, labelKey, type Labels, labelUnits, type StepSeries } from './samples.ts';
 

@@ -1,5 +1,5 @@
-// Joins the steps of a selection that were kept with those that were read since (actors/promql/step-cache.ts).
-import { each, type Work } from '../work.ts';
+// Joins the steps of a selection that were kept with those that were read since (actors/query/promql/step-cache.ts).
+import { each, type Work } from '../../base/work.ts';
 import type { SelectedSeries } from './evaluate.ts';
 import { labelKey, labelUnits } from './samples.ts';
 

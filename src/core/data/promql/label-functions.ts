@@ -1,8 +1,8 @@
 // Functions that change labels, or sort by them.
-import { invalidArgument, type VedetteError } from '../errors.ts';
-import { labelOf } from '../names.ts';
-import { each, mapped, sorted, type Work } from '../work.ts';
-import { regexSize } from '../regex-size.ts';
+import { invalidArgument, type VedetteError } from '../../base/errors.ts';
+import { labelOf } from '../model/names.ts';
+import { each, mapped, sorted, type Work } from '../../base/work.ts';
+import { regexSize } from '../../base/text/regex-size.ts';
 import { COMPILE_UNITS, compileRegex } from './regex.ts';
 import {
   checkHeld,

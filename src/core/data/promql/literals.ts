@@ -1,5 +1,5 @@
 // Numbers, durations and strings as PromQL writes them.
-import type { Millis } from '../ids.ts';
+import type { Millis } from '../../base/ids.ts';
 
 const UNITS: Readonly<Record<string, Millis>> = {
   ms: 1,

@@ -1,8 +1,8 @@
 // Label matchers.
-import { labelOf } from '../names.ts';
-import type { Work } from '../work.ts';
+import { labelOf } from '../model/names.ts';
+import type { Work } from '../../base/work.ts';
 import { boundIn, isBoundLabel, spellingsOf } from './bound-labels.ts';
-import { regexSize } from '../regex-size.ts';
+import { regexSize } from '../../base/text/regex-size.ts';
 import { COMPILE_UNITS, compileRegex, partsOfRegex, type Regex } from './regex.ts';
 import type { Labels } from './samples.ts';
 import type { Matcher } from './syntax.ts';

@@ -1,10 +1,10 @@
 // Parses PromQL with Prometheus's own grammar (@prometheus-io/lezer-promql).
 import { parser } from '@prometheus-io/lezer-promql';
-import { describeError, invalidArgument, VedetteError } from '../errors.ts';
-import { hostMetrics } from '../host-metrics.ts';
-import { limits } from '../limits.ts';
+import { describeError, invalidArgument, VedetteError } from '../../base/errors.ts';
+import { hostMetrics } from '../model/host-metrics.ts';
+import { limits } from '../../base/limits.ts';
 import { promqlName } from '../prometheus/names.ts';
-import { finish, type Work } from '../work.ts';
+import { finish, type Work } from '../../base/work.ts';
 import { checkTypes } from './check.ts';
 import { isFunction, UNSUPPORTED_FUNCTIONS } from './functions.ts';
 import type { Expr } from './syntax.ts';

@@ -1,6 +1,6 @@
 // Remembers the syntax of recent queries, because dashboards and rules repeat theirs. Parsing takes as long as reading a few new steps.
-import { limits } from '../limits.ts';
-import type { Work } from '../work.ts';
+import { limits } from '../../base/limits.ts';
+import type { Work } from '../../base/work.ts';
 import { parseQuery } from './parse.ts';
 import type { QueryTimes } from './read-tree.ts';
 import type { Expr } from './syntax.ts';

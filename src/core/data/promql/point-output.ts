@@ -1,7 +1,7 @@
 // Writes JSON with points such as `[1700000000.5,"3"]` straight into bytes. A long answer consists of little else, and joining a string for
 // each point takes several times as long.
-import type { Millis } from '../ids.ts';
-import { joinBytes, type Work } from '../work.ts';
+import type { Millis } from '../../base/ids.ts';
+import { joinBytes, type Work } from '../../base/work.ts';
 import { numberText } from './literals.ts';
 
 const PART_BYTES = 64 * 1024;

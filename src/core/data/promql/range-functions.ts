@@ -1,5 +1,5 @@
 // Functions over a window of samples, such as `rate(x[5m])`. A window excludes its left edge, as in Prometheus 3.
-import type { Millis } from '../ids.ts';
+import type { Millis } from '../../base/ids.ts';
 import { ACCUMULATORS, quantileOf } from './accumulators.ts';
 
 /** The samples `from` to `to` (exclusive) of a series. */
@@ -211,7 +211,7 @@ export const RANGE_FUNCTIONS: Readonly<Record<string, WindowFunction>> = {
   ts_of_min_over_time: (window) => seconds(at(window.times, extremeOf(window, -1))),
 };
 
-/** The units of work (core/work.ts) for each sample of a window, where they are not those of a plain pass over it. */
+/** The units of work (core/base/work.ts) for each sample of a window, where they are not those of a plain pass over it. */
 const UNITS: Readonly<Record<string, number>> = {
   ...{ rate: 0, increase: 0, delta: 0, irate: 0, idelta: 0, count_over_time: 0, present_over_time: 0 },
   ...{ first_over_time: 0, last_over_time: 0, ts_of_first_over_time: 0, ts_of_last_over_time: 0 },

@@ -1,12 +1,12 @@
 // Regular expressions, in RE2's syntax. Neither compiling nor one match can pause, so both have a limit that is checked before they begin.
 import { RE2JS } from 're2js';
-import { describeError, invalidArgument } from '../errors.ts';
-import { limits } from '../limits.ts';
-import { regexSize } from '../regex-size.ts';
+import { describeError, invalidArgument } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
+import { regexSize } from '../../base/text/regex-size.ts';
 
 const { regexSizeMax, regexStepsMax } = limits.promql;
 
-/** The units of work (core/work.ts) for compiling one instruction: 5 µs. */
+/** The units of work (core/base/work.ts) for compiling one instruction: 5 µs. */
 export const COMPILE_UNITS = 500;
 
 const shown = (pattern: string): string => JSON.stringify(pattern.length > 100 ? `${pattern.slice(0, 100)}…` : pattern);

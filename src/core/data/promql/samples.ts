@@ -1,8 +1,8 @@
 // Samples, and series with one value for each step of a query.
-import { invalidArgument, type VedetteError } from '../errors.ts';
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import { each, mapped, sorted, type Work } from '../work.ts';
+import { invalidArgument, type VedetteError } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { each, mapped, sorted, type Work } from '../../base/work.ts';
 
 const { labelsLengthMax, valuesMax, heldValuesMax } = limits.promql;
 
@@ -76,7 +76,7 @@ function lengthOf(labels: Labels): number {
   return length;
 }
 
-/** The units of work (core/work.ts) for a pass over the steps of a series, for one over its labels, and for both. */
+/** The units of work (core/base/work.ts) for a pass over the steps of a series, for one over its labels, and for both. */
 export const stepUnits = ({ values }: Pick<StepSeries, 'values'>): number => 50 + 2 * values.length;
 export const labelUnits = ({ labels }: Pick<StepSeries, 'labels'>): number => 100 + 2 * lengthOf(labels);
 export const seriesUnits = (series: Pick<StepSeries, 'values' | 'labels'>): number =>

@@ -1,8 +1,8 @@
 // Reads the samples of a series for each step of a query. This usually runs on the broker that has the samples, so that it sends a few
 // values instead of all samples.
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import { SLICE, type Work } from '../work.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { SLICE, type Work } from '../../base/work.ts';
 import type { Grouping } from './aggregate.ts';
 import { firstAfter } from './first-after.ts';
 import { RANGE_FUNCTIONS, unitsPerSample, type Window } from './range-functions.ts';
@@ -145,7 +145,7 @@ function computeSteps(
     const endMs = atMs === null ? evalTimeMs - offsetMs : atMs - offsetMs;
     const startMs = endMs - rangeMs;
     // A window usually moves as far as the one before did, and has as many samples. The guesses are tested here, because a broker
-    // inlines little (cli/common/inlining.ts), and a call would put its time on the heap.
+    // inlines little (cli/common/process/inlining.ts), and a call would put its time on the heap.
     let next = to + stride;
     if (!(next > 0 && next < length && (times[next - 1] as number) <= endMs && (times[next] as number) > endMs))
       next = firstAfter(times, endMs, next);

@@ -1,5 +1,5 @@
-import { invalidArgument, VedetteError } from '../errors.ts';
-import { limits } from '../limits.ts';
+import { invalidArgument, VedetteError } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
 import type { SourceRange } from './syntax.ts';
 
 /** `1:5`, the line and column, as Prometheus writes them. */

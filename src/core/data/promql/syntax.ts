@@ -1,6 +1,6 @@
 // The syntax tree of a PromQL query. parse.ts creates it, and check.ts guarantees that the types of its parts fit.
-import type { Millis } from '../ids.ts';
-import { isObject } from '../is-object.ts';
+import type { Millis } from '../../base/ids.ts';
+import { isObject } from '../../base/is-object.ts';
 
 /** The position of an expression in the text of the query. */
 export interface SourceRange {

@@ -1,8 +1,8 @@
 // Joins with `target_info`. A host may have several: its own, with the labels of its agent, and one for each resource of OpenTelemetry.
 // Prometheus would refuse `x * on (instance) group_left (zone) target_info` then. Here, it fails only if they disagree on `zone`.
-import { cached } from '../cached.ts';
-import { labelOf } from '../names.ts';
-import type { Work } from '../work.ts';
+import { cached } from '../../base/cached.ts';
+import { labelOf } from '../model/names.ts';
+import type { Work } from '../../base/work.ts';
 import { type StepSeries, stepUnits } from './samples.ts';
 
 const isTargetInfo = ({ labels }: StepSeries): boolean => labels['__name__'] === 'target_info';

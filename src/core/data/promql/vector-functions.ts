@@ -1,5 +1,5 @@
 // Functions that turn each value into another one.
-import { DAY_MS } from '../units.ts';
+import { DAY_MS } from '../../base/text/units.ts';
 
 /** `a` and `b` are the scalar arguments. */
 type ValueFunction = (value: number, a: number, b: number) => number;

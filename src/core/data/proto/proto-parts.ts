@@ -1,7 +1,7 @@
-// Encodes and decodes large messages part by part (core/work.ts). Their list must be field 1. Protobuf allows this: messages that follow each
+// Encodes and decodes large messages part by part (core/base/work.ts). Their list must be field 1. Protobuf allows this: messages that follow each
 // other are one message, with all their lists joined.
 import protobuf from 'protobufjs/minimal.js';
-import { joinBytes, SLICE, type Work } from './work.ts';
+import { joinBytes, SLICE, type Work } from '../../base/work.ts';
 
 export interface MessageType<Plain, Full> {
   encode(message: Plain): { finish(): Uint8Array };

@@ -1,10 +1,10 @@
 // Estimates the memory that a protobuf message would take as objects, without decoding it. Two bytes can become an object of 200, and they
 // compress to nothing, so the size of a body does not tell.
-import { cached } from './cached.ts';
-import { checkCount, DECODED } from './decoded-size.ts';
-import { limits } from './limits.ts';
-import { DELIMITED, MalformedMessage, tagOf, WireReader } from './protocols/wire-reader.ts';
-import { SLICE, type Work } from './work.ts';
+import { cached } from '../../base/cached.ts';
+import { checkCount, DECODED } from '../../base/decoded-size.ts';
+import { limits } from '../../base/limits.ts';
+import { DELIMITED, MalformedMessage, tagOf, WireReader } from '../protocols/wire-reader.ts';
+import { SLICE, type Work } from '../../base/work.ts';
 
 export interface Decoder {
   decode(bytes: Uint8Array): unknown;

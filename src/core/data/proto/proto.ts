@@ -1,4 +1,4 @@
 // The generated protobuf messages, with 64-bit fields as numbers. Import them only from here.
 import './proto-numbers.ts';
 
-export { grpc, opentelemetry, prometheus, vedette } from '../../gen/proto.js';
+export { grpc, opentelemetry, prometheus, vedette } from '../../../../gen/proto.js';

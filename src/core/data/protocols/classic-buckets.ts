@@ -3,8 +3,8 @@
 // Invariant: the classic bounds depend only on the name of the metric, and every sample has all of them. Classic counts are cumulative, so
 // `sum by (le)` is wrong if one histogram lacks a bound of another, and `rate` is wrong for a bound that appears later. Only the negative
 // bounds are left out while nothing is negative: their counts are zero.
-import type { SeriesDefinition } from '../frame.ts';
-import { sortedLabels } from '../names.ts';
+import type { SeriesDefinition } from '../model/frame.ts';
+import { sortedLabels } from '../model/names.ts';
 import { STALE } from '../series/sample-record.ts';
 
 /** Bucket `index` has the values whose magnitude is above base^(index - 1), up to base^index. */

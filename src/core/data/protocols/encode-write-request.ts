@@ -3,13 +3,13 @@
 //   series of a host: | labels before `instance` | instance | labels after it | samples |
 //
 // The labels are encoded once for each definition of a series. Hosts with the same series differ only in `instance`.
-import { cached } from '../cached.ts';
-import { describeError } from '../errors.ts';
-import type { SeriesDefinition } from '../frame.ts';
-import type { HostId, Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
+import { cached } from '../../base/cached.ts';
+import { describeError } from '../../base/errors.ts';
+import type { SeriesDefinition } from '../model/frame.ts';
+import type { HostId, Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
 import { instanceOf, toPromqlLabels } from '../prometheus/series.ts';
-import { prometheus } from '../proto.ts';
+import { prometheus } from '../proto/proto.ts';
 import { isMeasured, STALE } from '../series/sample-record.ts';
 
 interface EncodedLabels {

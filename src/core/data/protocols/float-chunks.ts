@@ -2,7 +2,7 @@
 //
 //   XOR    | count (2) | first time, value | first step, value | change of the step, value | …
 //   XOR2   | count (2) | start times (1) | the same, but one prefix tells the change of the step and whether the value changes | …
-import type { Millis } from '../ids.ts';
+import type { Millis } from '../../base/ids.ts';
 import { MalformedMessage } from './wire-reader.ts';
 
 export interface Chunk {

@@ -9,7 +9,7 @@
 // Invariants
 //   1. Only equal bytes match. The hash decides nothing but the chain.
 //   2. A chain has a limit, so keys that were made to collide slow down only themselves.
-import { each, type Work } from '../work.ts';
+import { each, type Work } from '../../base/work.ts';
 
 /** A record is | NEXT | HASH | LENGTH | … |. A label goes on with its bytes, and a key with the other words and its codes. */
 const NEXT = 0;

@@ -1,8 +1,8 @@
 // Reads a native histogram of remote write, and gives it classic buckets.
-import { describeError } from '../errors.ts';
-import { limits } from '../limits.ts';
-import { prometheus } from '../proto.ts';
-import { sizeText } from '../units.ts';
+import { describeError } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
+import { prometheus } from '../proto/proto.ts';
+import { sizeText } from '../../base/text/units.ts';
 import { boundText, type ClassicBucket, classicBuckets, type ExponentialBucket } from './classic-buckets.ts';
 import type { SampleBatch } from './sample-batch.ts';
 import type { KnownSeries } from './series-blocks.ts';

@@ -4,16 +4,16 @@
 //   histogram     request.duration, in seconds ─▶ request_duration_seconds_bucket{le=…}, …_sum and …_count, as in Prometheus
 //   exponential   the same, with the bounds of classic-buckets.ts
 //   target_info   1, with the attributes of the resource
-import type { SeriesDefinition, SeriesKind } from '../frame.ts';
-import { problemWithInstance, problemWithSeries } from '../frame-check.ts';
-import type { HostId, Millis } from '../ids.ts';
-import { hostIdFrom } from '../instances.ts';
-import { limits } from '../limits.ts';
-import { labelOf } from '../names.ts';
+import type { SeriesDefinition, SeriesKind } from '../model/frame.ts';
+import { problemWithInstance, problemWithSeries } from '../model/frame-check.ts';
+import type { HostId, Millis } from '../../base/ids.ts';
+import { hostIdFrom } from '../../base/instances.ts';
+import { limits } from '../../base/limits.ts';
+import { labelOf } from '../model/names.ts';
 import { prometheusName } from '../prometheus/names.ts';
-import { opentelemetry } from '../proto.ts';
+import { opentelemetry } from '../proto/proto.ts';
 import { STALE } from '../series/sample-record.ts';
-import type { Work } from '../work.ts';
+import type { Work } from '../../base/work.ts';
 import { classicBuckets, type ClassicHistogram, type ExponentialBucket } from './classic-buckets.ts';
 import { type Attributes, attributesOf, type Resource, resourcesOf, unitsOf } from './otlp-resources.ts';
 import { scopeLabelsOf } from './otlp-scopes.ts';
@@ -252,7 +252,7 @@ function totals(metric: Metric, point: Distribution): Sample[] {
   return typeof point.sum === 'number' || isStale(point) ? [count, [part(metric, '_sum'), point.sum ?? 0]] : [count];
 }
 
-/** A name without a dot is stored as Prometheus writes it (core/prometheus/names.ts). */
+/** A name without a dot is stored as Prometheus writes it (core/data/prometheus/names.ts). */
 function plain({ name, unit, gauge }: Metric, kind: SeriesKind): Named {
   // Sums that may fall and quantiles are stored as gauges. With the unit 1, they would be taken for ratios.
   const isCount = unit === '1' && kind === 'gauge' && !gauge;

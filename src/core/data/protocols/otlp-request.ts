@@ -1,12 +1,12 @@
 // Decodes the body of an OTLP request. Its size is measured first, and its parts are counted before they become series.
-import { checkCount, tooManyItems } from '../decoded-size.ts';
-import { describeError, invalidArgument, VedetteError } from '../errors.ts';
-import { jsonSize } from '../json-size.ts';
-import { limits } from '../limits.ts';
-import { opentelemetry } from '../proto.ts';
-import { decodeInParts } from '../proto-parts.ts';
-import { protoSize } from '../proto-size.ts';
-import type { Work } from '../work.ts';
+import { checkCount, tooManyItems } from '../../base/decoded-size.ts';
+import { describeError, invalidArgument, VedetteError } from '../../base/errors.ts';
+import { jsonSize } from '../../base/text/json-size.ts';
+import { limits } from '../../base/limits.ts';
+import { opentelemetry } from '../proto/proto.ts';
+import { decodeInParts } from '../proto/proto-parts.ts';
+import { protoSize } from '../proto/proto-size.ts';
+import type { Work } from '../../base/work.ts';
 
 const { ExportMetricsServiceRequest } = opentelemetry.proto.collector.metrics.v1;
 type ResourceMetrics = opentelemetry.proto.collector.metrics.v1.IResourceMetrics;

@@ -5,14 +5,14 @@
 //
 // Resources may come in separate requests, so the labels must follow from a resource alone. Only if two resources of a request would still
 // share a series, the attributes in which they differ are added.
-import { cached } from '../cached.ts';
-import { hash32 } from '../hash.ts';
-import { isInstance, UNNAMED_RESOURCE } from '../instances.ts';
-import { limits } from '../limits.ts';
-import { isLabelName, labelOf, sortedLabels } from '../names.ts';
-import { opentelemetry } from '../proto.ts';
-import { each, mapped, type Work } from '../work.ts';
-import { isUnicode } from '../unicode.ts';
+import { cached } from '../../base/cached.ts';
+import { hash32 } from '../../base/hash.ts';
+import { isInstance, UNNAMED_RESOURCE } from '../../base/instances.ts';
+import { limits } from '../../base/limits.ts';
+import { isLabelName, labelOf, sortedLabels } from '../model/names.ts';
+import { opentelemetry } from '../proto/proto.ts';
+import { each, mapped, type Work } from '../../base/work.ts';
+import { isUnicode } from '../../base/text/unicode.ts';
 
 const { AnyValue } = opentelemetry.proto.collector.metrics.v1;
 type ResourceMetrics = opentelemetry.proto.collector.metrics.v1.IResourceMetrics;

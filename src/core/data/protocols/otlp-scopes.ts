@@ -1,8 +1,8 @@
 // A scope of OTLP is the library that has measured a metric. It is usually no label, as in Prometheus. But two libraries of one program may
 // report the same metric with the same attributes, and then one value would replace the other.
-import { cached } from '../cached.ts';
-import type { opentelemetry } from '../proto.ts';
-import { each, type Work } from '../work.ts';
+import { cached } from '../../base/cached.ts';
+import type { opentelemetry } from '../proto/proto.ts';
+import { each, type Work } from '../../base/work.ts';
 import { attributesOf, unitsOf } from './otlp-resources.ts';
 
 type ResourceMetrics = opentelemetry.proto.collector.metrics.v1.IResourceMetrics;

@@ -4,10 +4,10 @@
 //   message  series { labels, chunks { first time, last time, type, data } }
 //
 // The other kind of answer holds a whole range in Prometheus's memory, and version 2.42 leaves native histograms out of it without a word.
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import type { Crc32c } from '../log/log-format.ts';
-import { prometheus } from '../proto.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import type { Crc32c } from '../raft-log/log-format.ts';
+import { prometheus } from '../proto/proto.ts';
 import type { Chunk } from './float-chunks.ts';
 import { DELIMITED, MalformedMessage, tagOf, VARINT, WireReader } from './wire-reader.ts';
 

@@ -1,12 +1,12 @@
 // Reads Prometheus's remote write, versions 1.0 and 2.0 (proto/prometheus). The labels of a series are decoded only the first time; after
 // that, their bytes find it (series-blocks.ts). Fields may come in any order.
-import { checkCount } from '../decoded-size.ts';
-import { limits } from '../limits.ts';
+import { checkCount } from '../../base/decoded-size.ts';
+import { limits } from '../../base/limits.ts';
 import { fromLabelMap, fromPromqlLabels, type PromqlType } from '../prometheus/series.ts';
 import { labelsText } from '../promql/samples.ts';
 import { STALE } from '../series/sample-record.ts';
-import { sizeText } from '../units.ts';
-import { SLICE, type Work } from '../work.ts';
+import { sizeText } from '../../base/text/units.ts';
+import { SLICE, type Work } from '../../base/work.ts';
 import { readHistogram } from './native-histogram.ts';
 import { hostIdFrom } from './reported-series.ts';
 import { type SampleBatch, unitsToLearn } from './sample-batch.ts';

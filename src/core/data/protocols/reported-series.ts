@@ -1,10 +1,10 @@
 // Samples that another program reports in a protocol of its own, such as Prometheus's remote write.
-import type { SeriesDefinition } from '../frame.ts';
-import type { HostId } from '../ids.ts';
-import { problemWithSeries } from '../frame-check.ts';
+import type { SeriesDefinition } from '../model/frame.ts';
+import type { HostId } from '../../base/ids.ts';
+import { problemWithSeries } from '../model/frame-check.ts';
 import type { ClassicHistogram } from './classic-buckets.ts';
 
-export { hostIdFrom } from '../instances.ts';
+export { hostIdFrom } from '../../base/instances.ts';
 
 export interface ReportedSeries {
   readonly host: HostId;

@@ -2,9 +2,9 @@
 //
 // Prometheus also reports for a target that it cannot reach: `up` is 0 then. So if a host has series called `up`, at least one of them must
 // be non-zero. NaN, stale markers and old samples show nothing.
-import { cached } from '../cached.ts';
-import type { HostId, Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
+import { cached } from '../../base/cached.ts';
+import type { HostId, Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
 import type { SampleBatch } from './sample-batch.ts';
 
 interface Reported {

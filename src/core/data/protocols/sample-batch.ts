@@ -1,14 +1,14 @@
 // The samples of one request, on their way from a parser to records (`SampleRecord` in frame.ts). It counts those that cannot be stored.
-import { tooLargeBody } from '../decoded-size.ts';
-import type { SampleRecord, Schema, SeriesDefinition } from '../frame.ts';
-import { type AcceptedTimes, type InternSchema, problemWithSeries, problemWithTime } from '../frame-check.ts';
-import type { HostId, Millis } from '../ids.ts';
-import { instanceName, NO_HOST } from '../instances.ts';
-import { limits } from '../limits.ts';
+import { tooLargeBody } from '../../base/decoded-size.ts';
+import type { SampleRecord, Schema, SeriesDefinition } from '../model/frame.ts';
+import { type AcceptedTimes, type InternSchema, problemWithSeries, problemWithTime } from '../model/frame-check.ts';
+import type { HostId, Millis } from '../../base/ids.ts';
+import { instanceName, NO_HOST } from '../../base/instances.ts';
+import { limits } from '../../base/limits.ts';
 import { definitionHash } from '../series/definition-map.ts';
 import { isMeasured } from '../series/sample-record.ts';
-import { sizeText } from '../units.ts';
-import { each, mapped, SLICE, sorted, type Work } from '../work.ts';
+import { sizeText } from '../../base/text/units.ts';
+import { each, mapped, SLICE, sorted, type Work } from '../../base/work.ts';
 import { type ClassicHistogram, definitionOfPart, partsOf } from './classic-buckets.ts';
 import type { Report } from './reported-series.ts';
 import { type Block, type KnownSeries, sealBlock, SeriesBlocks } from './series-blocks.ts';

@@ -3,15 +3,15 @@
 //   - Agents do not say when a series ends, but the receiver needs a stale marker.
 //   - Files are read by the times of samples, and the log by entries, so the two overlap. Prometheus refuses a whole request that repeats an
 //     older sample, so the overlap must be left out.
-import { cached } from '../cached.ts';
-import type { AppliedEntry, HostRows, SampleRecord, SeriesDefinition } from '../frame.ts';
+import { cached } from '../../base/cached.ts';
+import type { AppliedEntry, HostRows, SampleRecord, SeriesDefinition } from '../model/frame.ts';
 import type { SentSamples } from '../history/found-series.ts';
 import { isDerived } from '../host-figures/derived.ts';
-import type { HostId, Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import { seriesKey } from '../names.ts';
+import type { HostId, Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { seriesKey } from '../model/names.ts';
 import { STALE, timeAt } from '../series/sample-record.ts';
-import { unpack } from '../series-codec.ts';
+import { unpack } from '../model/series-codec.ts';
 import type { WriteRequestDraft } from './encode-write-request.ts';
 
 interface Series {

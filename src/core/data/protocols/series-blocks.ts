@@ -9,15 +9,15 @@
 //   1. A block only grows, and not after it has its schema. So a block and a column stay valid in a request that has paused, even if the
 //      series has moved to another block or was forgotten.
 //   2. Nothing here must agree between brokers, or survive a restart. The shards join the schemas of a series.
-import { cached } from '../cached.ts';
-import type { Schema, SeriesDefinition } from '../frame.ts';
-import type { InternSchema } from '../frame-check.ts';
-import type { HostId } from '../ids.ts';
-import { limits } from '../limits.ts';
-import { labelOf } from '../names.ts';
+import { cached } from '../../base/cached.ts';
+import type { Schema, SeriesDefinition } from '../model/frame.ts';
+import type { InternSchema } from '../model/frame-check.ts';
+import type { HostId } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { labelOf } from '../model/names.ts';
 import { DefinitionMap } from '../series/definition-map.ts';
 import { definitionHeapMax, DefinitionPool, type PooledDefinition } from '../series/definition-pool.ts';
-import type { Work } from '../work.ts';
+import type { Work } from '../../base/work.ts';
 import { LabelCache } from './label-cache.ts';
 
 export interface Block {

@@ -18,8 +18,8 @@
 //   4. The first batch of every segment but segment 1 begins with the state of every group, and with one state that stands for all groups
 //      that were never written (ALL_OTHER_GROUPS). So a log may begin with any segment, and after damage each group's state is known again.
 //   5. In every version of the format, segments begin with a header of these 36 bytes. So a newer version is not taken for damage.
-import { assert } from '../assert.ts';
-import { crc32c as portableCrc32c } from '../crc32c.ts';
+import { assert } from '../../base/assert.ts';
+import { crc32c as portableCrc32c } from '../../base/crc32c.ts';
 import { decodeRecords, type LogRecord, recordBytes, writeRecord } from './log-records.ts';
 
 const LOG_FORMAT = 2;
@@ -33,7 +33,7 @@ const ENCODER = new TextEncoder();
 /** Stands for every group that was never written. */
 export const ALL_OTHER_GROUPS = 0xffffffff;
 
-/** See core/crc32c.ts. */
+/** See core/base/crc32c.ts. */
 export type Crc32c = (bytes: Uint8Array, seed?: number, from?: number, to?: number) => number;
 
 export interface SegmentHeader {

@@ -42,7 +42,7 @@ export type BodyDecision =
   | 'take'
   /** The segment ends here. */
   | 'end'
-  /** An interrupted write, or the rest of a lost end (actors/stores/log/end-mark.ts): truncate the file, and warn. */
+  /** An interrupted write, or the rest of a lost end (actors/base/stores/log/end-mark.ts): truncate the file, and warn. */
   | 'cut'
   /** Keep the file as it is, and warn. Every group that may have records in the damaged part is uncertain. */
   | 'quarantine';

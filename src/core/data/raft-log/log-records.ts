@@ -12,8 +12,8 @@
 //     forget    … empty: the member was removed from this broker, with all its entries
 //
 // All numbers are little-endian. Indexes and terms are integers below 2^53, stored as float64.
-import { assert, unreachable } from '../assert.ts';
-import type { LogIndex, Term } from '../ids.ts';
+import { assert, unreachable } from '../../base/assert.ts';
+import type { LogIndex, Term } from '../../base/ids.ts';
 
 const RECORD_HEADER_BYTES = 9;
 const ENTRY_HEADER_BYTES = 17;

@@ -6,7 +6,7 @@
 //
 // Known limit: if a bit flips in a payload of the very last batch, and that payload has a sector of zeros of its own, the damage looks like an
 // interrupted write. etcd's log has the same rule and the same limit.
-import { assert } from '../assert.ts';
+import { assert } from '../../base/assert.ts';
 import {
   BATCH_HEADER_BYTES,
   batchesAhead,

@@ -3,10 +3,10 @@
 //   metric and labels ─▶ hash ─▶ the item, or for the few with an equal hash: a text ─▶ the item
 //
 // Invariant: definitions with an equal hash cost a text each, but no search.
-import { remembered } from '../cached.ts';
-import type { SeriesDefinition } from '../frame.ts';
-import { hash32 } from '../hash.ts';
-import { sameLabels, sortedLabels } from '../names.ts';
+import { remembered } from '../../base/cached.ts';
+import type { SeriesDefinition } from '../model/frame.ts';
+import { hash32 } from '../../base/hash.ts';
+import { sameLabels, sortedLabels } from '../model/names.ts';
 
 const HASH_MASK = 2 ** 30 - 1;
 

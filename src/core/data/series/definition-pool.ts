@@ -1,10 +1,10 @@
 // Keeps each definition of a series once, however many hosts or schemas have it, and only as long as one has. The intake of a broker
 // and its cache of schemas share a pool, and the stores get their definitions from the schemas. Metrics of one thing, such
 // as a pod, have equal labels, so their definitions share that object.
-import type { SeriesDefinition } from '../frame.ts';
-import { sameLabels } from '../names.ts';
-import { definitionBytes, sharedLabels } from '../series-codec.ts';
-import { sharedText } from '../shared-text.ts';
+import type { SeriesDefinition } from '../model/frame.ts';
+import { sameLabels } from '../model/names.ts';
+import { definitionBytes, sharedLabels } from '../model/series-codec.ts';
+import { sharedText } from '../../base/text/shared-text.ts';
 import { DefinitionMap, labelsHash, rememberedHash } from './definition-map.ts';
 
 /** Each has a limit of its own, so the pool counts for each. */

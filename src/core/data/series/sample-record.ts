@@ -1,6 +1,6 @@
 // Reads records of samples (`SampleRecord` in frame.ts).
-import type { SampleRecord } from '../frame.ts';
-import type { Millis } from '../ids.ts';
+import type { SampleRecord } from '../model/frame.ts';
+import type { Millis } from '../../base/ids.ts';
 
 /**
  * The value that ends a series. Prometheus uses a NaN with special bits, but JavaScript may change the bits of a NaN whenever it copies one.

@@ -4,16 +4,16 @@
 //   label ─▶ value ─▶ definitions ─▶ a series for each host
 //
 // Invariant: a list is only appended to, or replaced. So a query may pause while it goes through one.
-import { cached } from '../cached.ts';
-import type { SeriesDefinition } from '../frame.ts';
-import { hash32 } from '../hash.ts';
+import { cached } from '../../base/cached.ts';
+import type { SeriesDefinition } from '../model/frame.ts';
+import { hash32 } from '../../base/hash.ts';
 import { identityOf } from '../prometheus/selector.ts';
 import { labelsInPromql, nameInPromql } from '../prometheus/series.ts';
 import type { Labels } from '../promql/samples.ts';
 import { isBoundLabel } from '../promql/bound-labels.ts';
 import type { Matcher } from '../promql/syntax.ts';
-import { definitionBytes } from '../series-codec.ts';
-import { isShared, sharedText } from '../shared-text.ts';
+import { definitionBytes } from '../model/series-codec.ts';
+import { isShared, sharedText } from '../../base/text/shared-text.ts';
 import { DefinitionMap } from './definition-map.ts';
 
 /** Estimates of the heap for a definition with its places in the index and the cache of schemas, and for each of its labels. */
@@ -69,7 +69,7 @@ export class Indexed<Series> {
 /** The same on all brokers. It has 30 bits, which V8 keeps as a small integer. */
 export const identityHash = (definition: SeriesDefinition): number => hash32(identityOf(definition)) >>> 2;
 
-/** One of `count` groups of a host's series (actors/reader/series-groups.ts). */
+/** One of `count` groups of a host's series (actors/query/reader/series-groups.ts). */
 export interface SeriesGroup {
   readonly index: number;
   readonly count: number;

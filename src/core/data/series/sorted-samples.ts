@@ -1,6 +1,6 @@
 // Cuts and combines the samples of one series. A result may share the arrays of an argument.
 import { firstAtLeast } from '../history/series-runs.ts';
-import type { Millis } from '../ids.ts';
+import type { Millis } from '../../base/ids.ts';
 
 export interface TimesAndValues {
   /** Strictly ascending. */

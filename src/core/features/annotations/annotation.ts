@@ -1,14 +1,14 @@
 // An annotation is a line of text about some hosts at one time, such as a deploy. Their charts show it (docs/dashboards.md).
-import { checkFields, listOf, textOf } from '../alerts/fields.ts';
+import { checkFields, listOf, textOf } from '../../base/fields.ts';
 import type { ServedKind } from '../control/document-kind.ts';
-import { invalidArgument } from '../errors.ts';
-import { hash32 } from '../hash.ts';
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import { isGlob, matchNames, splitSelectors } from '../names.ts';
-import { matchHostNames, namesOfHost } from '../own-hosts.ts';
-import { parseDate } from '../units.ts';
-import { isLongerThan } from '../unicode.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import { hash32 } from '../../base/hash.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { isGlob, matchNames, splitSelectors } from '../../data/model/names.ts';
+import { matchHostNames, namesOfHost } from '../../data/model/own-hosts.ts';
+import { parseDate } from '../../base/text/units.ts';
+import { isLongerThan } from '../../base/text/unicode.ts';
 
 export interface Annotation {
   readonly atMs: Millis;

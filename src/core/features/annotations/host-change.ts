@@ -2,14 +2,14 @@
 // Charts show these like annotations. They have a room of their own, so they never push out those of people.
 import type { StoredKind } from '../control/document-kind.ts';
 import type { Document, Documents } from '../control/documents.ts';
-import { invalidArgument } from '../errors.ts';
-import { hash32 } from '../hash.ts';
-import type { Millis } from '../ids.ts';
-import { instanceName } from '../instances.ts';
-import { limits } from '../limits.ts';
-import { plainText } from '../log-lines/lines.ts';
-import { isGlob } from '../names.ts';
-import type { vedette } from '../proto.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import { hash32 } from '../../base/hash.ts';
+import type { Millis } from '../../base/ids.ts';
+import { instanceName } from '../../base/instances.ts';
+import { limits } from '../../base/limits.ts';
+import { plainText } from '../../host/log-lines/lines.ts';
+import { isGlob } from '../../data/model/names.ts';
+import type { vedette } from '../../data/proto/proto.ts';
 import type { Annotation } from './annotation.ts';
 
 const CHANGE_KINDS = ['boot', 'packages', 'image', 'restart'] as const;

@@ -1,9 +1,9 @@
 // Compares the installed packages of a host with those of before, and gathers the differences of one run of the package manager.
 //
 // The databases are read, and not the logs: these are rotated, have no time zone, and rpm has none.
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import { BASE_PACKAGE, familyOf, MINOR_PACKAGE } from '../services/families.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { BASE_PACKAGE, familyOf, MINOR_PACKAGE } from '../../host/services/families.ts';
 import type { ChangedThing, HostChange } from './host-change.ts';
 
 /** The version of each package. Of several, such as kernels, the highest counts. */

@@ -1,6 +1,6 @@
 // The addresses that a check may connect to. Link-local ones are refused, because clouds serve the credentials of a machine there.
 // A probe judges IP addresses, never names, and connects only to what `usableAddresses` returns.
-import { isUrl, toUrl } from '../url.ts';
+import { isUrl, toUrl } from '../../base/net/url.ts';
 
 const IPV4 = /^\d+\.\d+\.\d+\.\d+$/;
 

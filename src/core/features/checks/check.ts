@@ -4,18 +4,18 @@
 //   { "heartbeat": "25h" }                               a job, which calls us (job.ts)
 //
 // Invariant: no error repeats a URL, a body or the value of a header, because they may hold secrets.
-import { checkFields, labelsOf, spanWithin, textOf } from '../alerts/fields.ts';
-import { invalidArgument } from '../errors.ts';
-import type { Millis } from '../ids.ts';
-import { isObject } from '../is-object.ts';
-import { limits } from '../limits.ts';
-import { durationText } from '../units.ts';
+import { checkFields, labelsOf, spanWithin, textOf } from '../../base/fields.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { isObject } from '../../base/is-object.ts';
+import { limits } from '../../base/limits.ts';
+import { durationText } from '../../base/text/units.ts';
 import { type Expect, expectOf } from './expect.ts';
 import { isJob, JOB_FIELDS, type JobCheck, jobJson, parseJob } from './job.ts';
 import { parseRelations, RELATION_FIELDS, type Relations, relationsOf } from './owner.ts';
 import { requestOf } from './request.ts';
 import { parseTarget, TLS_PROTOCOLS } from './target.ts';
-import { retriesOf } from './tries.ts';
+import { retriesOf } from '../../base/tries.ts';
 import { parseTitle } from './title.ts';
 
 type Texts = Readonly<Record<string, string>>;

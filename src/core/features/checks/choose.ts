@@ -1,8 +1,8 @@
 // Chooses the agents that run a check, by rendezvous hashing: each check ranks the agents in an order of its own. So every leader chooses
 // the same ones, the checks spread over the agents, and the others keep a check when one of its agents goes away.
-import { hash32 } from '../hash.ts';
-import { limits } from '../limits.ts';
-import { labelOf } from '../names.ts';
+import { hash32 } from '../../base/hash.ts';
+import { limits } from '../../base/limits.ts';
+import { labelOf } from '../../data/model/names.ts';
 
 type Labels = Readonly<Record<string, string>>;
 

@@ -1,7 +1,7 @@
 // The field `expect` of a check: the statuses and texts that make an answer a good one.
-import { checkFields, textOf } from '../alerts/fields.ts';
-import { invalidArgument } from '../errors.ts';
-import { isObject } from '../is-object.ts';
+import { checkFields, textOf } from '../../base/fields.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import { isObject } from '../../base/is-object.ts';
 
 /** A status, or a range such as `200-399`. */
 type Status = number | string;

@@ -1,5 +1,5 @@
 // Makes a check from what a user types.
-import { parseUrl } from '../url.ts';
+import { parseUrl } from '../../base/net/url.ts';
 
 /** Completes `example.com` or `db:5432`. A port that may not be HTTP gets a TCP check, which cannot fail for that reason. */
 export function completeUrl(typed: string): string {

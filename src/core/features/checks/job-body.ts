@@ -1,6 +1,6 @@
 // Finds the fields in the body of a job's call. It goes by the text, because curl sends JSON and logs with the Content-Type of a form.
-import { isObject } from '../is-object.ts';
-import { limits } from '../limits.ts';
+import { isObject } from '../../base/is-object.ts';
+import { limits } from '../../base/limits.ts';
 
 export type Field = readonly [name: string, value: string];
 

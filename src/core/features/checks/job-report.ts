@@ -4,10 +4,10 @@
 //   1. A failure counts, whatever else the URL has.
 //   2. Otherwise a URL with a result that is not understood is refused. It never counts as a success.
 //   3. Scripts send the job's output in the body. So it is never refused, and counts only if it plainly states a failure, and the URL has no result.
-import { invalidArgument, type VedetteError } from '../errors.ts';
-import { limits } from '../limits.ts';
+import { invalidArgument, type VedetteError } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
 import { type Field, fieldsInBody } from './job-body.ts';
-import { cutText } from '../cut-text.ts';
+import { cutText } from '../../base/text/cut-text.ts';
 
 export interface JobRequest {
   /** The path after the job's own URL and a slash. */

@@ -1,7 +1,7 @@
 // The last runs of a job. They are in the document of its last call, so they cost no further entry in the log.
-import type { Millis } from '../ids.ts';
-import { isObject } from '../is-object.ts';
-import { limits } from '../limits.ts';
+import type { Millis } from '../../base/ids.ts';
+import { isObject } from '../../base/is-object.ts';
+import { limits } from '../../base/limits.ts';
 import type { JobCall, JobCheck, NextStart } from './job.ts';
 
 export interface JobRun extends Pick<JobCall, 'atMs' | 'failure'> {

@@ -1,14 +1,14 @@
 // The check of a job (docs/jobs.md): its fields, and its state after its last call.
-import { spanWithin, textOf } from '../alerts/fields.ts';
-import { checkZone } from '../alerts/weekly.ts';
+import { spanWithin, textOf } from '../../base/fields.ts';
+import { checkZone } from '../../alerts/send/weekly.ts';
 import type { Fields } from '../control/document-kind.ts';
-import { invalidArgument } from '../errors.ts';
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import { durationText, HOUR_MS } from '../units.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { durationText, HOUR_MS } from '../../base/text/units.ts';
 import { minuteText, undecided, type Verdict, waitingFor } from './vote.ts';
 
-/** actors/checks/schedule.ts checks and reads `cron`, because it loads a library for that. */
+/** actors/features/checks/schedule.ts checks and reads `cron`, because it loads a library for that. */
 export interface Schedule {
   readonly cron: string;
   readonly zone: string;

@@ -1,8 +1,8 @@
 // Translates the monitors of Uptime Kuma into checks. A monitor is left out if its check would mean something else.
-import { invalidArgument, VedetteError } from '../errors.ts';
-import { isObject } from '../is-object.ts';
-import { limits } from '../limits.ts';
-import { durationText } from '../units.ts';
+import { invalidArgument, VedetteError } from '../../base/errors.ts';
+import { isObject } from '../../base/is-object.ts';
+import { limits } from '../../base/limits.ts';
+import { durationText } from '../../base/text/units.ts';
 import { type Check, parseCheck } from './check.ts';
 import { boundsOf } from './expect.ts';
 

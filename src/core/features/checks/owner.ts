@@ -1,11 +1,11 @@
 // The host that a check belongs to, and the checks that it depends on. Alerts use both (alerts/inhibitions/ties.ts); agents see neither.
-import { isLoopback } from '../loopback.ts';
-import { listOf, textOf } from '../alerts/fields.ts';
-import { checkName } from '../alerts/rule.ts';
-import { cached } from '../cached.ts';
-import { invalidArgument } from '../errors.ts';
-import { instanceName, isInstance } from '../instances.ts';
-import { limits } from '../limits.ts';
+import { isLoopback } from '../../base/net/loopback.ts';
+import { listOf, textOf } from '../../base/fields.ts';
+import { checkName } from '../../alerts/rules/rule.ts';
+import { cached } from '../../base/cached.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import { instanceName, isInstance } from '../../base/instances.ts';
+import { limits } from '../../base/limits.ts';
 import type { Check } from './check.ts';
 import { type Endpoint, parseTarget } from './target.ts';
 

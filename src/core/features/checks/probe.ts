@@ -1,5 +1,5 @@
 // One run of a check. The real probes are in actors/transports/probes, and their twin in scenarios/engine/world/memory-probes.ts.
-import type { Millis } from '../ids.ts';
+import type { Millis } from '../../base/ids.ts';
 import type { ServiceCheck } from './check.ts';
 
 /** In their order. `wait` ends with the first byte of the answer. A DNS check has only `dns`. */

@@ -4,8 +4,8 @@
 //   1. A certificate with a short life counts only once its renewal is overdue. Otherwise a new one would alert, too.
 //   2. A certificate counts for a while after it was last seen, because the servers behind one address are not renewed together.
 //   3. It does not age meanwhile. So one that was replaced in time never begins an alert.
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
 
 export interface Validity {
   readonly fromMs: Millis;

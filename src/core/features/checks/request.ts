@@ -1,7 +1,7 @@
 // The fields `method` and `body` of a check. No error repeats the body, because it may hold secrets.
-import { textOf } from '../alerts/fields.ts';
+import { textOf } from '../../base/fields.ts';
 import type { Fields } from '../control/document-kind.ts';
-import { invalidArgument } from '../errors.ts';
+import { invalidArgument } from '../../base/errors.ts';
 import type { Expect } from './expect.ts';
 
 const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS', 'PROPFIND'];

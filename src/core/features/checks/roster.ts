@@ -11,20 +11,20 @@
 //   2. Agents that lose the brokers together, or come back together, never leave one of them to decide alone. On the way out, all have lost
 //      their votes before the first is replaced. On the way in, the first says how large its team was, and the others are awaited.
 // Times are monotonic, except `now`.
-import { cached } from '../cached.ts';
-import { VedetteError } from '../errors.ts';
-import { hash32 } from '../hash.ts';
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import { labelOf, matchStatedLabels, sameLabels } from '../names.ts';
-import { vedette } from '../proto.ts';
-import { createSpareRoom, type TokenHosts, withSpare } from '../spare-room.ts';
+import { cached } from '../../base/cached.ts';
+import { VedetteError } from '../../base/errors.ts';
+import { hash32 } from '../../base/hash.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { labelOf, matchStatedLabels, sameLabels } from '../../data/model/names.ts';
+import { vedette } from '../../data/proto/proto.ts';
+import { createSpareRoom, type TokenHosts, withSpare } from '../../data/cluster/spare-room.ts';
 import { assignmentOf, type ServiceCheck } from './check.ts';
 import { type Candidate, chooseAgents, zoneOf } from './choose.ts';
 import { PHASES } from './probe.ts';
 import type { StoredCheck } from './stored-check.ts';
 import { countVotes, NO_FIGURES, undecided, type Verdict, type Vote, waitingFor } from './vote.ts';
-import { cutText } from '../cut-text.ts';
+import { cutText } from '../../base/text/cut-text.ts';
 
 type Checks = ReadonlyMap<string, StoredCheck>;
 type Reports = ReadonlyMap<string, vedette.v1.ICheckReport>;

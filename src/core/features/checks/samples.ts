@@ -1,10 +1,10 @@
 // Turns the results of an agent's checks into requests of remote write, like those of a scrape.
-import { cached } from '../cached.ts';
-import type { HostId, Millis } from '../ids.ts';
-import { instanceName } from '../instances.ts';
-import { ScrapeEncoder } from '../protocols/scrape/encode-scrape.ts';
-import { KnownSeries, type Series } from '../protocols/scrape/known-series.ts';
-import { STALE } from '../series/sample-record.ts';
+import { cached } from '../../base/cached.ts';
+import type { HostId, Millis } from '../../base/ids.ts';
+import { instanceName } from '../../base/instances.ts';
+import { ScrapeEncoder } from '../../data/protocols/scrape/encode-scrape.ts';
+import { KnownSeries, type Series } from '../../data/protocols/scrape/known-series.ts';
+import { STALE } from '../../data/series/sample-record.ts';
 import type { ProbeResult } from './probe.ts';
 
 export interface CheckSamples {
@@ -14,7 +14,7 @@ export interface CheckSamples {
   flush(): void;
 }
 
-/** The names are those that PromQL gives the metrics of core/host-metrics.ts. */
+/** The names are those that PromQL gives the metrics of core/data/model/host-metrics.ts. */
 function valuesOf(check: string, atMs: Millis, result: ProbeResult): Map<string, number> {
   const label = `check=${JSON.stringify(check)}`;
   const seconds = (ms: Millis) => Math.round(ms * 1_000) / 1_000_000;

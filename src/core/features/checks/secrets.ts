@@ -1,11 +1,11 @@
 // The secrets of a check: the login and the query of its URL, the parts of its path that are not well known, the values of its headers, and its body.
 // Only the agents that run a check get them. Their results never repeat them (probe.ts).
 import { type Fields, HIDDEN, refuseChangedHidden } from '../control/document-kind.ts';
-import { invalidArgument } from '../errors.ts';
-import { isObject } from '../is-object.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import { isObject } from '../../base/is-object.ts';
 import { type Check, checkJson, type ServiceCheck } from './check.ts';
 import { isJob } from './job.ts';
-import { isUrl, toUrl } from '../url.ts';
+import { isUrl, toUrl } from '../../base/net/url.ts';
 
 /** Any other word could be a secret, as the name of a topic is at ntfy. */
 const WELL_KNOWN =

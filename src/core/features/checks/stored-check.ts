@@ -1,11 +1,11 @@
 // The documents of checks. The last call of a job is a document of its own, so that a call does not change the version of its check.
-import { checkName } from '../alerts/rule.ts';
+import { checkName } from '../../alerts/rules/rule.ts';
 import { documentKind, type StoredKind } from '../control/document-kind.ts';
-import { invalidArgument } from '../errors.ts';
-import type { Millis } from '../ids.ts';
-import { isObject } from '../is-object.ts';
-import { limits } from '../limits.ts';
-import { checkLogin } from '../url-login.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { isObject } from '../../base/is-object.ts';
+import { limits } from '../../base/limits.ts';
+import { checkLogin } from '../../base/net/url-login.ts';
 import { type Check, checkJson, parseCheck } from './check.ts';
 import type { FailedCall, JobCall } from './job.ts';
 import { isJobRuns, type JobRuns } from './job-runs.ts';
@@ -22,7 +22,7 @@ export interface StoredCheck {
 export interface Ping extends JobCall {
   /** That of its check. A later check with the same name does not inherit the call. */
   readonly createdMs: Millis;
-  /** An earlier failure that no alert has yet (actors/checks/untold-failures.ts). */
+  /** An earlier failure that no alert has yet (actors/features/checks/untold-failures.ts). */
   readonly untold?: FailedCall | undefined;
   /** This call, and those before it. */
   readonly history?: JobRuns | undefined;

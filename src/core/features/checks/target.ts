@@ -8,9 +8,9 @@
 //   ping://host
 //   dns://example.com?type=MX        asks the resolver of the agent's host
 //   dns://10.0.0.53/example.com      asks this server, as in RFC 4501
-import { invalidArgument } from '../errors.ts';
-import { checkLogin } from '../url-login.ts';
-import { helloOf, isUrl, toUrl } from '../url.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import { checkLogin } from '../../base/net/url-login.ts';
+import { helloOf, isUrl, toUrl } from '../../base/net/url.ts';
 
 const DNS_TYPES = ['A', 'AAAA', 'CNAME', 'MX', 'NS', 'PTR', 'SOA', 'SRV', 'TXT'] as const;
 

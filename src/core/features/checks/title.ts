@@ -1,7 +1,7 @@
 // The title of a check is what people read. Its name stays in series, labels and URLs, so a new title loses no history.
-import { textOf } from '../alerts/fields.ts';
-import { invalidArgument } from '../errors.ts';
-import { limits } from '../limits.ts';
+import { textOf } from '../../base/fields.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
 
 /** Returns '' for none. @throws VedetteError INVALID_ARGUMENT */
 export function parseTitle(json: Readonly<Record<string, unknown>>): string {

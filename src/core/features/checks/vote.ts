@@ -2,7 +2,7 @@
 //
 // Invariant: a vote that is still awaited never changes a verdict. Until it cannot, the state is unknown. So the agent that reports first
 // does not decide alone.
-import type { Millis } from '../ids.ts';
+import type { Millis } from '../../base/ids.ts';
 import type { ProbeResult } from './probe.ts';
 import { mostUrgent, type Renewal } from './renewal.ts';
 

@@ -1,10 +1,10 @@
 // The events that subscribers get: what happened to the brokers, and alerts that fired, were acknowledged or ended. They are computed from the
 // state of the control group, so all brokers have the same ones.
-import { type AgreedAlert, alertId } from '../alerts/alert-log.ts';
-import { remembered } from '../cached.ts';
+import { type AgreedAlert, alertId } from '../../alerts/alert-log.ts';
+import { remembered } from '../../base/cached.ts';
 import type { ClusterEvent } from './cluster-events.ts';
 import type { ControlState } from './control-state.ts';
-import type { LogIndex, Millis } from '../ids.ts';
+import type { LogIndex, Millis } from '../../base/ids.ts';
 
 export interface AgreedEvent {
   /** The index of the entry that caused it. */

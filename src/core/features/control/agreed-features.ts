@@ -1,6 +1,6 @@
 // The features that the log of the control group has turned on (features.ts).
-import type { Millis } from '../ids.ts';
-import type { vedette } from '../proto.ts';
+import type { Millis } from '../../base/ids.ts';
+import type { vedette } from '../../data/proto/proto.ts';
 import { FEATURES } from './features.ts';
 
 type Saved = Pick<vedette.v1.IControlSnapshot, 'features' | 'upgradedAt'>;

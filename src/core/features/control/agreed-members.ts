@@ -7,9 +7,9 @@
 //   4. The last broker cannot leave.
 //   5. A recovered cluster has a new id, so that cursors from before are not valid in it.
 import { type ControlResult, doneResult, refusedResult } from './control-sessions.ts';
-import type { BrokerId, ClusterId, LogIndex } from '../ids.ts';
-import { limits } from '../limits.ts';
-import type { vedette } from '../proto.ts';
+import type { BrokerId, ClusterId, LogIndex } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import type { vedette } from '../../data/proto/proto.ts';
 
 /** The data that a broker announces about itself. */
 export interface BrokerFacts {

@@ -1,7 +1,7 @@
 // The newest changes, logins, acknowledgements and searches, as the cluster agreed on them. They are counted apart, so only a change pushes out a change.
-import type { LogIndex, Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import type { vedette } from '../proto.ts';
+import type { LogIndex, Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import type { vedette } from '../../data/proto/proto.ts';
 
 export interface AuditRecord {
   readonly index: LogIndex;

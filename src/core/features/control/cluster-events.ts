@@ -1,7 +1,7 @@
 // Events about brokers: a broker takes over the control group or some shards, goes down or comes back, or its storage changes state. The leader
 // of the control group records what it sees. The events are the differences between two of these records, so all brokers have the same events.
-import type { BrokerId, LogIndex, Millis, ShardId } from '../ids.ts';
-import type { vedette } from '../proto.ts';
+import type { BrokerId, LogIndex, Millis, ShardId } from '../../base/ids.ts';
+import type { vedette } from '../../data/proto/proto.ts';
 
 export interface ClusterEvent {
   readonly index: LogIndex;

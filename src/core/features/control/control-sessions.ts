@@ -8,8 +8,8 @@
 //      the recorded result.
 //   2. A call of an unknown session is never applied, because it may have been applied before.
 //   3. Sessions expire by the order and timestamps of the log entries alone, so all replicas agree on it.
-import type { vedette } from '../proto.ts';
-import type { LogIndex, Millis } from '../ids.ts';
+import type { vedette } from '../../data/proto/proto.ts';
+import type { LogIndex, Millis } from '../../base/ids.ts';
 
 /** The result of an entry. `code` is '' if it was applied; otherwise it is a gRPC status name, and nothing was changed. */
 export interface ControlResult {

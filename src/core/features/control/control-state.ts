@@ -6,11 +6,11 @@
 // Invariants
 //   1. Equal logs lead to equal states, byte for byte in a snapshot: there is no clock and no randomness.
 //   2. The configuration changes only if the request names its current version, so nobody overwrites an unseen change.
-import { type AlertLog, alertFromProto, alertToProto, createAlertLog, deliveryFromProto } from '../alerts/alert-log.ts';
-import { explanationFromProto } from '../alerts/alert-log.ts';
+import { type AlertLog, alertFromProto, alertToProto, createAlertLog, deliveryFromProto } from '../../alerts/alert-log.ts';
+import { explanationFromProto } from '../../alerts/alert-log.ts';
 import { AgreedFeatures } from './agreed-features.ts';
 import { type AgreedMembers, createAgreedMembers } from './agreed-members.ts';
-import { assert } from '../assert.ts';
+import { assert } from '../../base/assert.ts';
 import { type AuditLog, createAuditLog } from './audit-log.ts';
 import {
   type ClusterEvents,
@@ -28,12 +28,12 @@ import {
   refusedResult,
 } from './control-sessions.ts';
 import { createDocuments, type Documents } from './documents.ts';
-import { refuseNewerFormat } from '../errors.ts';
-import type { LogIndex, Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import { createExcerpts, type Excerpts } from '../log-lines/excerpts.ts';
-import { vedette } from '../proto.ts';
-import { nextStamp } from '../trusted-time.ts';
+import { refuseNewerFormat } from '../../base/errors.ts';
+import type { LogIndex, Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { createExcerpts, type Excerpts } from '../../alerts/causes/excerpts.ts';
+import { vedette } from '../../data/proto/proto.ts';
+import { nextStamp } from '../../base/trusted-time.ts';
 
 const ENTRY_FORMAT = 1;
 const SNAPSHOT_FORMAT = 1;

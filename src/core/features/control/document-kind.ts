@@ -1,8 +1,8 @@
-// The declaration of a kind of document, such as alert rules. Its store (actors/control/document-store.ts), its routes
-// (actors/control/document-routes.ts) and its commands (cli/common/document-actions.ts) follow from it. CONTRIBUTING.md shows how to add one.
-import { invalidArgument } from '../errors.ts';
-import type { Millis } from '../ids.ts';
-import type { Work } from '../work.ts';
+// The declaration of a kind of document, such as alert rules. Its store (actors/cluster/control/document-store.ts), its routes
+// (actors/cluster/control/document-routes.ts) and its commands (cli/common/document-actions.ts) follow from it. CONTRIBUTING.md shows how to add one.
+import { invalidArgument } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import type { Work } from '../../base/work.ts';
 import type { Feature } from './features.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;

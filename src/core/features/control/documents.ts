@@ -2,14 +2,14 @@
 // nobody overwrites an unseen change. A kind with a room of its own never takes the room of rules or tokens.
 import { annotationKind } from '../annotations/annotation.ts';
 import { hostChangeKind } from '../annotations/host-change.ts';
-import { cached } from '../cached.ts';
+import { cached } from '../../base/cached.ts';
 import { type ControlResult, doneResult, refusedResult } from './control-sessions.ts';
-import { dashboardKind } from '../dashboards/dashboard.ts';
+import { dashboardKind } from '../saved-dashboards/dashboard.ts';
 import type { Room } from './document-kind.ts';
-import type { LogIndex } from '../ids.ts';
-import { limits } from '../limits.ts';
-import type { vedette } from '../proto.ts';
-import { sizeText } from '../units.ts';
+import type { LogIndex } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import type { vedette } from '../../data/proto/proto.ts';
+import { sizeText } from '../../base/text/units.ts';
 
 export interface Document {
   readonly kind: string;
@@ -29,7 +29,7 @@ export interface Documents {
   encode(): readonly Document[];
 }
 
-/** The rest of this kind is in actors/access/logins.ts. */
+/** The rest of this kind is in actors/cluster/access/logins.ts. */
 export const loginRoom = { name: 'login', quota: { size: limits.access.logins, evicts: false } };
 /** The rest of this kind is in alerts/kinds.ts. */
 export const silenceRoom = {

@@ -1,5 +1,5 @@
-// A feature is a set of formats that older brokers cannot read. A cluster turns it on once, for good (actors/control/feature-switch.ts).
-import { VedetteError } from '../errors.ts';
+// A feature is a set of formats that older brokers cannot read. A cluster turns it on once, for good (actors/cluster/control/feature-switch.ts).
+import { VedetteError } from '../../base/errors.ts';
 
 /**
  * The formats of releases 0.2.0 to 0.4.0. A broker turns them on when it starts, so --hold-formats cannot hold them, and a broker that

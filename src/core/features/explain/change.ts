@@ -1,10 +1,10 @@
 // The question "what changed?", and its answer. docs/explain.md describes the method.
 //
 //   beforeMs ──────── before ────────┤ startMs ── during ── endMs
-import type { Millis } from '../ids.ts';
-import { seriesKey } from '../names.ts';
-import type { vedette } from '../proto.ts';
-import { MINUTE_MS } from '../units.ts';
+import type { Millis } from '../../base/ids.ts';
+import { seriesKey } from '../../data/model/names.ts';
+import type { vedette } from '../../data/proto/proto.ts';
+import { MINUTE_MS } from '../../base/text/units.ts';
 
 export interface ExplainRequest {
   /** Names or globs. Empty selects all. */
@@ -15,7 +15,7 @@ export interface ExplainRequest {
   readonly k: number;
   /** Moves the start to the time in the range at which the greatest change began. Requires a single host. */
   readonly findsOnset: boolean;
-  /** Series selectors (core/names.ts). If one of these series has a notable change, it decides the onset. */
+  /** Series selectors (core/data/model/names.ts). If one of these series has a notable change, it decides the onset. */
   readonly onsetMetrics: readonly string[];
   /** Only these are compared (topics.ts). Empty selects all. */
   readonly metrics: readonly string[];

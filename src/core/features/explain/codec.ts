@@ -1,6 +1,6 @@
 // Wire format of questions and partial answers between brokers.
-import { type Part, type PartRequest, READ_FROM } from '../compute/codec.ts';
-import { vedette } from '../proto.ts';
+import { type Part, type PartRequest, READ_FROM } from '../../data/compute/codec.ts';
+import { vedette } from '../../data/proto/proto.ts';
 import { chartedFromProto, chartedToProto, type ExplainRequest, type FoundChanges } from './change.ts';
 
 const { CompareRequest, ComparedPart } = vedette.v1;

@@ -1,8 +1,8 @@
 // Finds the labels that do not tell the series of one host apart, such as the `env` and `team` of a scrape.
-import { cached } from '../cached.ts';
-import { isDerived } from '../host-figures/derived.ts';
-import { hostMetrics } from '../host-metrics.ts';
-import { labelOf } from '../names.ts';
+import { cached } from '../../base/cached.ts';
+import { isDerived } from '../../data/host-figures/derived.ts';
+import { hostMetrics } from '../../data/model/host-metrics.ts';
+import { labelOf } from '../../data/model/names.ts';
 import type { Named } from './topics.ts';
 
 const jobOf = ({ labels }: Named): string => labelOf(labels, 'job') ?? '';

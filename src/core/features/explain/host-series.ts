@@ -1,13 +1,13 @@
 // Prepares the series of one host for scoring. Most are ready at once. Those that may lack a past wait until the host's other series are known.
-import type { SeriesDefinition } from '../frame.ts';
-import { limits } from '../limits.ts';
-import type { Work } from '../work.ts';
+import type { SeriesDefinition } from '../../data/model/frame.ts';
+import { limits } from '../../base/limits.ts';
+import type { Work } from '../../base/work.ts';
 import { type Measured, measure, type RawSamples, withZerosBefore } from './points.ts';
 import { isProgram, withPasts } from './programs.ts';
 
 /** Series of one scrape, and the first two rows of an agent, begin at about the same time. */
 const LATER_MS = 10_000;
-/** The units of work (core/work.ts) for a series, and for each of its samples. */
+/** The units of work (core/base/work.ts) for a series, and for each of its samples. */
 const [SERIES_UNITS, SAMPLE_UNITS] = [1_000, 2];
 
 export class HostSeries {

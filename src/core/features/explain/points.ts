@@ -1,6 +1,6 @@
 // The values that are compared: the samples of a gauge, or the rates of a counter.
-import type { SeriesDefinition } from '../frame.ts';
-import type { Millis } from '../ids.ts';
+import type { SeriesDefinition } from '../../data/model/frame.ts';
+import type { Millis } from '../../base/ids.ts';
 import { isCompared, isTimestamp, type Scale, scaleOf } from './scale.ts';
 
 export interface Points {

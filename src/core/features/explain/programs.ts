@@ -4,12 +4,12 @@
 //   CPU      counts as 0 there: a program that uses any enters the list.
 //   memory   counts as what `other` lost when the program entered, or gained when it left. A new program has taken nothing from `other`.
 //            These steps are taken out of `other`, because they are no change of the host.
-import { cached } from '../cached.ts';
-import type { SeriesDefinition } from '../frame.ts';
-import { firstAtLeast } from '../history/series-runs.ts';
-import type { Millis } from '../ids.ts';
-import { isOther, PROGRAM_CPU, PROGRAM_MEMORY, PROGRAM_NAME } from '../programs/program.ts';
-import type { Work } from '../work.ts';
+import { cached } from '../../base/cached.ts';
+import type { SeriesDefinition } from '../../data/model/frame.ts';
+import { firstAtLeast } from '../../data/history/series-runs.ts';
+import type { Millis } from '../../base/ids.ts';
+import { isOther, PROGRAM_CPU, PROGRAM_MEMORY, PROGRAM_NAME } from '../../data/model/program.ts';
+import type { Work } from '../../base/work.ts';
 import type { Measured } from './points.ts';
 
 type Named = Pick<SeriesDefinition, 'metric' | 'labels'>;

@@ -1,8 +1,8 @@
 // Says what the values of a series mean, and how much they must change to matter. Without such a least spread, a series that was nearly
 // constant would get a huge score for a tiny change. Exporters seldom send units, so their names and values are used to guess.
-import { SERVICE_METRICS } from '../../../gen/services/metrics.ts';
-import { cached } from '../cached.ts';
-import type { SeriesDefinition } from '../frame.ts';
+import { SERVICE_METRICS } from '../../../../gen/services/metrics.ts';
+import { cached } from '../../base/cached.ts';
+import type { SeriesDefinition } from '../../data/model/frame.ts';
 
 export interface Scale {
   /** True if the rate of the series is compared. */

@@ -4,8 +4,8 @@
 //
 // The level is the interval between the median and the mean of 30 slices of the time before. The mean of a series with bursts is always
 // above its median, so another burst is no change.
-import { firstAtLeast } from '../history/series-runs.ts';
-import type { Millis } from '../ids.ts';
+import { firstAtLeast } from '../../data/history/series-runs.ts';
+import type { Millis } from '../../base/ids.ts';
 import { NOTABLE_SCORE, type Periods, type Trend } from './change.ts';
 import { type Measured, meanOf, type Points, weightOf } from './points.ts';
 

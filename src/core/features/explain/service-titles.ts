@@ -1,5 +1,5 @@
 // Words for the series of services in "What changed?". Other metrics are shown by their names.
-import { SERVICE_METRICS } from '../../../gen/services/metrics.ts';
+import { SERVICE_METRICS } from '../../../../gen/services/metrics.ts';
 
 const { titles, hiddenLabels, jobs } = SERVICE_METRICS;
 const BY_METRIC: ReadonlyMap<string, string> = new Map(Object.entries(titles));

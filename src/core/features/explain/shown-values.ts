@@ -1,5 +1,5 @@
 // The values of a change, with their unit. The pages, the terminal and the texts of alerts show the same figures.
-import { apart, fixed, significant, finerSizeText } from '../rounding.ts';
+import { apart, fixed, significant, finerSizeText } from '../../base/text/rounding.ts';
 
 interface Measured {
   readonly metric: string;

@@ -1,7 +1,7 @@
 // Says what a series is about, by the words of its name, and selects the series of a question.
-import type { SeriesDefinition } from '../frame.ts';
-import { matchSeries } from '../names.ts';
-import { inStoredSpelling, OF_AGENTS } from '../other-spelling.ts';
+import type { SeriesDefinition } from '../../data/model/frame.ts';
+import { matchSeries } from '../../data/model/names.ts';
+import { inStoredSpelling, OF_AGENTS } from '../../data/model/other-spelling.ts';
 import { wordsOf } from './scale.ts';
 
 export type Named = Pick<SeriesDefinition, 'metric' | 'labels'>;
@@ -32,7 +32,7 @@ export const isWord = (selector: string): boolean => /^[a-z\d]+$/i.test(selector
 
 /**
  * Returns a test whether a question is about a series. Probes count only if a selector has the beginning of their name.
- * @param selectors as in core/names.ts; none selects all. A single word selects a resource, or the metrics that have it in their names.
+ * @param selectors as in core/data/model/names.ts; none selects all. A single word selects a resource, or the metrics that have it in their names.
  * @throws VedetteError INVALID_ARGUMENT that names `field`.
  */
 export function matchTopics(selectors: readonly string[], field?: string): (series: Named) => boolean {

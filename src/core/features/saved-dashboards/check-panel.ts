@@ -1,11 +1,11 @@
 // Checks the queries and regular expressions of a dashboard before it is stored.
-import { describeError, invalidArgument, VedetteError } from '../errors.ts';
-import { limits } from '../limits.ts';
-import { parseQuery } from '../promql/parse.ts';
-import { COMPILE_UNITS, tooLarge } from '../promql/regex.ts';
-import { regexSize } from '../regex-size.ts';
-import { HOUR_MS, MINUTE_MS } from '../units.ts';
-import type { Work } from '../work.ts';
+import { describeError, invalidArgument, VedetteError } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
+import { parseQuery } from '../../data/promql/parse.ts';
+import { COMPILE_UNITS, tooLarge } from '../../data/promql/regex.ts';
+import { regexSize } from '../../base/text/regex-size.ts';
+import { HOUR_MS, MINUTE_MS } from '../../base/text/units.ts';
+import type { Work } from '../../base/work.ts';
 import { needsBacktracking } from './backtracking.ts';
 import type { Panel, Variable } from './model.ts';
 import { limitedPattern, patternsIn, readPattern } from './patterns.ts';

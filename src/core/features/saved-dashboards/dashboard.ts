@@ -3,16 +3,16 @@
 //   { "hosts": ["db-*"], "window": "1h",
 //     "panels": [{ "title": "Load", "kind": "chart", "queries": ["node_load1{instance=~\"$hosts\"}"] }] }
 import { documentKind } from '../control/document-kind.ts';
-import { invalidArgument, VedetteError } from '../errors.ts';
-import { limits } from '../limits.ts';
-import { countText } from '../units.ts';
-import type { Work } from '../work.ts';
+import { invalidArgument, VedetteError } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
+import { countText } from '../../base/text/units.ts';
+import type { Work } from '../../base/work.ts';
 import { checkPanel, queryCheck, regexCheck } from './check-panel.ts';
 import type { Dashboard, Panel } from './model.ts';
 import { parseDashboard } from './parse.ts';
 import { mistakeAt, wrong } from './readers.ts';
 import { promqlIn } from './variable-syntax.ts';
-import { isLongerThan, isUnicode } from '../unicode.ts';
+import { isLongerThan, isUnicode } from '../../base/text/unicode.ts';
 
 export const panelCount = (panels: readonly Panel[]): number => panels.filter(({ kind }) => kind !== 'row').length;
 

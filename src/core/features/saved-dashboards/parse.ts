@@ -1,10 +1,10 @@
 // Reads the fields of a dashboard (model.ts), as people write them and as they are stored. It parses no query and no regular expression.
 // The fields of 0.2.0 keep their order, so a dashboard that has no others is stored with the same text.
-import { listOf, spanOf } from '../alerts/fields.ts';
-import { isObject } from '../is-object.ts';
-import { limits } from '../limits.ts';
-import { splitSelectors } from '../names.ts';
-import { durationOf, durationText, HOUR_MS } from '../units.ts';
+import { listOf, spanOf } from '../../base/fields.ts';
+import { isObject } from '../../base/is-object.ts';
+import { limits } from '../../base/limits.ts';
+import { splitSelectors } from '../../data/model/names.ts';
+import { durationOf, durationText, HOUR_MS } from '../../base/text/units.ts';
 import {
   COMPARISONS,
   type Condition,

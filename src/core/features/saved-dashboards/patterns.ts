@@ -1,7 +1,7 @@
 // Runs the regular expressions of dashboards. JavaScript's own engine can need minutes for a short name, and would freeze a viewer's tab.
 // So RE2 runs them, in linear time. Those that it lacks, or would take long to compile, run with a limit on their steps (backtracking.ts).
 import { RE2JS } from 're2js';
-import { regexSize } from '../regex-size.ts';
+import { regexSize } from '../../base/text/regex-size.ts';
 import { compileBacktracking } from './backtracking.ts';
 import type { Panel } from './model.ts';
 

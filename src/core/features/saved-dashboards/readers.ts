@@ -1,8 +1,8 @@
 // The parts from which parse.ts builds its parser. Files keep every value as it was typed, so numbers and switches may come as texts.
-import { checkFields } from '../alerts/fields.ts';
-import { didYouMean } from '../did-you-mean.ts';
-import { invalidArgument, VedetteError } from '../errors.ts';
-import { isLongerThan } from '../unicode.ts';
+import { checkFields } from '../../base/fields.ts';
+import { didYouMean } from '../../base/text/did-you-mean.ts';
+import { invalidArgument, VedetteError } from '../../base/errors.ts';
+import { isLongerThan } from '../../base/text/unicode.ts';
 
 /** Returns undefined for a default, which is not stored. @param path such as `panels[2].unit`. @throws VedetteError INVALID_ARGUMENT */
 export type Reader<T> = (value: unknown, path: string) => T | undefined;

@@ -1,19 +1,19 @@
 // The document that names the cluster's provider of OpenID Connect.
-import { checkFields, listOf, spanOf, textOf } from '../alerts/fields.ts';
-import { maskedUrl, parseConnection } from '../alerts/receiver.ts';
+import { checkFields, listOf, spanOf, textOf } from '../../base/fields.ts';
+import { maskedUrl, parseConnection } from '../../alerts/receivers/parse-receiver.ts';
 import { documentKind, type Fields, HIDDEN, refuseChangedHidden } from '../control/document-kind.ts';
-import { invalidArgument } from '../errors.ts';
-import { limits } from '../limits.ts';
-import { quotedAddress } from '../secrets.ts';
-import { durationText } from '../units.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
+import { quotedAddress } from '../../base/net/secrets.ts';
+import { durationText } from '../../base/text/units.ts';
 import { refuseDeadLines } from './role-lines.ts';
 import { parseRoles, PERSON_ROLES, type PersonRole, type Roles } from './roles.ts';
-import { isUrl, toUrl } from '../url.ts';
+import { isUrl, toUrl } from '../../base/net/url.ts';
 
 export const CLIENT_AUTHS = ['post', 'basic'] as const;
 export type ClientAuth = (typeof CLIENT_AUTHS)[number];
 
-/** api/table/sign-on-schemas.ts describes the fields. */
+/** base/api/table/schemas/sign-on-schemas.ts describes the fields. */
 export interface Provider {
   readonly issuer: string;
   readonly clientId: string;

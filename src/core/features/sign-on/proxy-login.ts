@@ -1,6 +1,6 @@
 // The document that lets dashboards log in the people whom a proxy names. A broker cannot check what a dashboard says about a person, so
 // `maxRole` is what a stolen key of a dashboard is worth.
-import { checkFields } from '../alerts/fields.ts';
+import { checkFields } from '../../base/fields.ts';
 import { documentKind } from '../control/document-kind.ts';
 import { refuseDeadLines } from './role-lines.ts';
 import { parseRole, parseRoles, type PersonRole, type Roles } from './roles.ts';

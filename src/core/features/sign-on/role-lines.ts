@@ -1,5 +1,5 @@
 // Finds the lines of `roles` that a way of login can never match, or is unlikely to.
-import { invalidArgument } from '../errors.ts';
+import { invalidArgument } from '../../base/errors.ts';
 import type { Roles } from './roles.ts';
 
 /** A pattern of keys, and what to tell their author. */

@@ -1,7 +1,7 @@
 // Decides the role of a person, by a table from groups to roles.
 import type { Fields } from '../control/document-kind.ts';
-import { invalidArgument, VedetteError } from '../errors.ts';
-import { isObject } from '../is-object.ts';
+import { invalidArgument, VedetteError } from '../../base/errors.ts';
+import { isObject } from '../../base/is-object.ts';
 
 /** Each may do all that the one before it may do. */
 export const PERSON_ROLES = ['viewer', 'operator', 'admin'] as const;

@@ -1,11 +1,11 @@
 // The documents of a status page (docs/status-page.md). Its notes are a document of their own, because operators write them, and files do not have them.
-import { checkFields, textOf } from '../alerts/fields.ts';
-import { checkName } from '../alerts/rule.ts';
+import { checkFields, textOf } from '../../base/fields.ts';
+import { checkName } from '../../alerts/rules/rule.ts';
 import { documentKind, type StoredKind } from '../control/document-kind.ts';
-import { invalidArgument } from '../errors.ts';
-import type { Millis } from '../ids.ts';
-import { isObject } from '../is-object.ts';
-import { limits } from '../limits.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { isObject } from '../../base/is-object.ts';
+import { limits } from '../../base/limits.ts';
 
 export interface StatusPage {
   readonly title: string;

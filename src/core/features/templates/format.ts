@@ -1,5 +1,5 @@
 // Prints values as Go's package fmt does, also its notes on verbs that do not fit: `%!d(float64=1.5)`.
-import { limits } from '../limits.ts';
+import { limits } from '../../base/limits.ts';
 import { isList, isMap, isStruct, templateError, typeName, type Value } from './values.ts';
 
 const { widthMax, lengthMax } = limits.alerts.templates;

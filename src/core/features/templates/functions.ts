@@ -1,10 +1,10 @@
 // The functions of templates: those of Go, and those that Prometheus adds. `and` and `or` are in render.ts, because they skip arguments.
 import { RE2JS } from 're2js';
-import { describeError } from '../errors.ts';
-import type { Millis } from '../ids.ts';
-import { promqlDuration, promqlNumber } from '../promql/literals.ts';
-import { regexSize } from '../regex-size.ts';
-import { COMPILE_UNITS } from '../promql/regex.ts';
+import { describeError } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { promqlDuration, promqlNumber } from '../../data/promql/literals.ts';
+import { regexSize } from '../../base/text/regex-size.ts';
+import { COMPILE_UNITS } from '../../data/promql/regex.ts';
 import { joined, limited, printf, textOf } from './format.ts';
 import { HUMANIZERS } from './humanize.ts';
 import { isList, isMap, isStruct, isTrue, templateError, typeName, type Value } from './values.ts';
@@ -14,7 +14,7 @@ export interface Surroundings {
   readonly localZone?: string;
   /** Returns a list of samples (`sampleOf`). */
   query(promql: string): readonly Value[];
-  /** Counts units of work (core/work.ts). @throws VedetteError if the template has used up its share. */
+  /** Counts units of work (core/base/work.ts). @throws VedetteError if the template has used up its share. */
   spend(units: number): void;
 }
 

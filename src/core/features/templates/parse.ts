@@ -2,9 +2,9 @@
 //
 // Invariant: what render.ts cannot do is refused here, so that `vedette alerts check` can warn of it. Only errors that depend on the values
 // come later.
-import { didYouMean } from '../did-you-mean.ts';
-import { limits } from '../limits.ts';
-import { unquote } from '../promql/literals.ts';
+import { didYouMean } from '../../base/text/did-you-mean.ts';
+import { limits } from '../../base/limits.ts';
+import { unquote } from '../../data/promql/literals.ts';
 import { type Dialect, PROMETHEUS } from './dialect.ts';
 import { UNSUPPORTED_VERB } from './format.ts';
 import { piecesOf, type Token } from './tokens.ts';

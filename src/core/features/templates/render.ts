@@ -1,5 +1,5 @@
 // Fills in a template for one series, or for one message.
-import { limits } from '../limits.ts';
+import { limits } from '../../base/limits.ts';
 import { type Dialect, PROMETHEUS } from './dialect.ts';
 import { limited, textOf } from './format.ts';
 import { fieldOf, type Surroundings } from './functions.ts';
@@ -8,7 +8,7 @@ import type { Expression, Part, Pipeline, Template } from './parse.ts';
 import { isList, isMap, isTrue, mapOf, type Struct, templateError, typeName, type Value } from './values.ts';
 
 const { unitsMax, depthMax } = limits.alerts.templates;
-/** The units of work (core/work.ts) for a text, a value or a round of a loop. */
+/** The units of work (core/base/work.ts) for a text, a value or a round of a loop. */
 const STEP_UNITS = 50;
 
 /** The value of `.` at the top of a template. vedette has no external URL. */

@@ -1,5 +1,5 @@
 // The values of Go templates. Go prints and formats integers and floats differently, so an integer is a bigint, and a float a number.
-import { invalidArgument, type VedetteError } from '../errors.ts';
+import { invalidArgument, type VedetteError } from '../../base/errors.ts';
 
 /** A series of a query, or the alert itself. */
 export interface Struct {

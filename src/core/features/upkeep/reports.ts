@@ -1,9 +1,9 @@
 // What the cluster knows about its own upkeep. Installed dashboards and scheduled backups report it, and the leader records outages.
 // Only the program writes these documents.
 import type { StoredKind } from '../control/document-kind.ts';
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import { ageText } from '../units.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { ageText } from '../../base/text/units.ts';
 
 export interface CertificateReport {
   /** The name that browsers use, or the file. */

@@ -1,5 +1,5 @@
 // The built-in rules by which vedette tells of its own failures, as far as its brokers can.
-import type { Entries } from '../alerts/things/entry.ts';
+import type { Entries } from '../../alerts/rules/things/entry.ts';
 
 export const UPKEEP_RULES: Entries = {
   'dashboard-down': {

@@ -1,6 +1,6 @@
 // What the agent learns about a container. These fields are all that leaves the parser of an engine's answers: no environment, no command,
 // no mounts. Times are those of the host's wall clock, and 0 for never.
-import type { Millis } from '../ids.ts';
+import type { Millis } from '../../base/ids.ts';
 
 export const RUNTIMES = ['docker', 'podman'] as const;
 export type Runtime = (typeof RUNTIMES)[number];

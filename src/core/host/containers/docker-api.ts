@@ -1,7 +1,7 @@
 // Parses the answers of Docker's HTTP API, which Podman offers, too. A field that is missing or has another type counts as empty.
-import { unavailable } from '../errors.ts';
-import type { Millis } from '../ids.ts';
-import { isObject } from '../is-object.ts';
+import { unavailable } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { isObject } from '../../base/is-object.ts';
 import { type Container, type ContainerEvent, isContainerId, type Listed, type State } from './container.ts';
 
 const TEXT_LENGTH_MAX = 200;

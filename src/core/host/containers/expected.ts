@@ -1,7 +1,7 @@
 // Finds the containers that should run although they have not crashed: those that went down with their engine or host, and those that a
 // deploy has created. Each gets a time by which it must run. Swarm and systemd answer for their own containers.
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
 import { type Container, hasEnded } from './container.ts';
 import { type History, runOf } from './problem.ts';
 

@@ -1,5 +1,5 @@
 // The lines that the alert about a container gets: from its log, and what the engine says about its start or its health check.
-import { limits } from '../limits.ts';
+import { limits } from '../../base/limits.ts';
 import { chooseLines } from '../log-lines/choose-lines.ts';
 import { type Line, plainLine } from '../log-lines/lines.ts';
 import { createLogParser } from '../log-search/container-log.ts';

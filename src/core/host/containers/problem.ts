@@ -2,8 +2,8 @@
 // own mark or the events do, and without them, a code that a stop would leave counts as a stop.
 //
 // Invariant: a container has one problem at a time. A restart loop stays one, also between two runs and after the engine has given up.
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
 import { type Container, type ContainerEvent, hasEnded } from './container.ts';
 import type { ServiceState } from './swarm-view.ts';
 

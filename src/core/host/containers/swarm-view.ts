@@ -1,8 +1,8 @@
 // What one host knows about its Swarm. Only a manager with a quorum gets answers.
 //
 // Invariant: no problem ends during a gap in the answers, or soon after it. Swarm then has old states, and a loop needs time to show again.
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
 import type { Container } from './container.ts';
 import type { LackingService, SwarmState } from './swarm.ts';
 

@@ -1,10 +1,10 @@
 // Finds the services of a Swarm that run fewer tasks than they should. A slot is one replica, or one node of a global service.
 //
 // Invariant: a reason has only our own words. Swarm's errors name mounts and commands, which must not pass the relay.
-import { cached } from '../cached.ts';
-import { unavailable } from '../errors.ts';
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
+import { cached } from '../../base/cached.ts';
+import { unavailable } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
 import { fieldOf, numberOf, textOf, timeOf } from './docker-api.ts';
 
 export interface LackingService {

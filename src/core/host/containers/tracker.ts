@@ -5,9 +5,9 @@
 //   2. Of the containers with one name, the newest counts, unless it has ended and an older one runs.
 //      It inherits the crashes of the one before, and the duty to run.
 //   3. Short-lived containers take no lasting room, and get no series unless they have a problem.
-import type { Millis } from '../ids.ts';
-import { isObject } from '../is-object.ts';
-import { limits } from '../limits.ts';
+import type { Millis } from '../../base/ids.ts';
+import { isObject } from '../../base/is-object.ts';
+import { limits } from '../../base/limits.ts';
 import { type Container, type ContainerEvent, hasEnded, lastingName, type Listed } from './container.ts';
 import { expectProjects, expectStart, type Known, runningAtShutdown } from './expected.ts';
 import {

@@ -5,11 +5,11 @@
 //   2. A disk that cannot be read shows no figures, but keeps its problem. An old page also keeps only its problems.
 //   3. A failing disk that is gone has no series, so its alert stays, and somebody can end it. Once it is replaced, its problem is 0.
 //   4. A healthy disk that is gone counts as not read for a while, unless it is meant to be unplugged.
-import type { Millis } from '../ids.ts';
-import type { Labels } from '../labels.ts';
-import { limits } from '../limits.ts';
+import type { Millis } from '../../base/ids.ts';
+import type { Labels } from '../../data/model/labels.ts';
+import { limits } from '../../base/limits.ts';
 import { plainText } from '../log-lines/lines.ts';
-import { type Json, objectOf, objectsOf, textOf } from '../loose-json.ts';
+import { type Json, objectOf, objectsOf, textOf } from '../../base/text/loose-json.ts';
 import { Page } from '../services/page.ts';
 import { newestError } from './smart-logs.ts';
 import { addDisk, badSectors, ERROR_KINDS, errorCounts, failuresOf, hasNoLife, identityOf } from './smart.ts';

@@ -1,6 +1,6 @@
 // Reads a field in the answer of `smartctl --json`, by a path such as `smart_status.passed`.
 import { plainText } from '../log-lines/lines.ts';
-import { type Json, objectOf, textOf } from '../loose-json.ts';
+import { type Json, objectOf, textOf } from '../../base/text/loose-json.ts';
 
 export const valueAt = (json: Json, path: string): unknown =>
   path.split('.').reduce<unknown>((parent, name) => objectOf(parent)[name], json);

@@ -1,5 +1,5 @@
 // Reads a disk's logs of self-tests and errors in the answer of `smartctl --json`, and judges them as smartd does.
-import { type Json, objectOf, objectsOf } from '../loose-json.ts';
+import { type Json, objectOf, objectsOf } from '../../base/text/loose-json.ts';
 import { numberAt, textAt, valueAt } from './smart-fields.ts';
 
 interface TestLog {

@@ -1,8 +1,8 @@
 // Reads the answer of `smartctl --json` about one ATA, NVMe or SCSI disk. The series have the names of smartctl_exporter.
-import type { Labels } from '../labels.ts';
-import { limits } from '../limits.ts';
+import type { Labels } from '../../data/model/labels.ts';
+import { limits } from '../../base/limits.ts';
 import { plainText } from '../log-lines/lines.ts';
-import { type Json, objectsOf, textOf } from '../loose-json.ts';
+import { type Json, objectsOf, textOf } from '../../base/text/loose-json.ts';
 import type { Page } from '../services/page.ts';
 import { numberAt, textAt, valueAt } from './smart-fields.ts';
 import { failedSelfTest } from './smart-logs.ts';

@@ -1,9 +1,9 @@
 // Finds the address of the API server and the login: in a kubeconfig, or where Kubernetes puts them for a pod.
-import { invalidArgument } from '../errors.ts';
-import { isHttp } from '../http-url.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import { isHttp } from '../../base/net/http-url.ts';
 import { joinAddress } from '../scrape-targets/found-targets.ts';
 import type { HttpSettings, Secret } from '../scrape-targets/http-settings.ts';
-import { type Json, objectOf, objectsOf, textOf } from '../loose-json.ts';
+import { type Json, objectOf, objectsOf, textOf } from '../../base/text/loose-json.ts';
 
 export const ACCOUNT_DIRECTORY = '/var/run/secrets/kubernetes.io/serviceaccount';
 

@@ -1,5 +1,5 @@
 // Reduces the objects of Kubernetes to the labels that Prometheus makes of them. Nothing else of an object stays in memory.
-import { type Json, listOf, objectOf, objectsOf, textOf } from '../loose-json.ts';
+import { type Json, listOf, objectOf, objectsOf, textOf } from '../../base/text/loose-json.ts';
 import { joinAddress, prefixed } from '../scrape-targets/found-targets.ts';
 import { type FoundTarget, foundLabel, type TargetLabels } from '../scrape-targets/target-state.ts';
 import type { Role } from './settings.ts';

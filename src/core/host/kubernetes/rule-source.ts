@@ -1,5 +1,5 @@
 // Marks the rules that come from the PrometheusRules of a cluster. The rules of a file have an absolute path in the same field.
-import { objectOf, textOf } from '../loose-json.ts';
+import { objectOf, textOf } from '../../base/text/loose-json.ts';
 
 export const CLUSTER_SOURCE = 'kubernetes';
 /** The name under which `vedette alerts follow` reports its problems to the list of targets. */

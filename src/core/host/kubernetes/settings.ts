@@ -1,5 +1,5 @@
 // Reads an item of `kubernetes_sd_configs`. The code that uses it is loaded only by agents that have one.
-import { isHttp } from '../http-url.ts';
+import { isHttp } from '../../base/net/http-url.ts';
 import type { Fields } from '../scrape-targets/config-fields.ts';
 import { type HttpSettings, type Locate, readHttpSettings } from '../scrape-targets/http-settings.ts';
 

@@ -1,16 +1,16 @@
 // Joins the objects of a role with their pods, services, nodes and namespaces, and so makes its targets.
 //
 // Invariant: a target stays the same array for as long as the objects behind it stay the same, so it is relabelled only once.
-import { describeError } from '../errors.ts';
+import { describeError } from '../../base/errors.ts';
 import { withinSize } from '../scrape-targets/target-size.ts';
 import type { FoundTarget, TargetLabels } from '../scrape-targets/target-state.ts';
-import { mapped, type Work } from '../work.ts';
+import { mapped, type Work } from '../../base/work.ts';
 import { type Kind, keyOf, type KubeObject, META, meta } from './objects.ts';
 import type { KubernetesSettings } from './settings.ts';
 
 type Find = (kind: Kind, key: string) => KubeObject | undefined;
 
-/** Units of work (core/work.ts) to join one target. */
+/** Units of work (core/base/work.ts) to join one target. */
 const PART_UNITS = 200;
 
 /** Returns the kinds of objects that a source must watch. */

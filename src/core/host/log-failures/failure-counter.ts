@@ -1,8 +1,8 @@
 // Counts the lines of each kind of failure.
 //
 // Invariant: without `withText`, the counts have no text of a log.
-import { hash32 } from '../hash.ts';
-import { logFailures } from '../limits/log-failures.ts';
+import { hash32 } from '../../base/hash.ts';
+import { logFailures } from '../../base/limits/log-failures.ts';
 import type { LineCounter, LogSource } from '../log-counts.ts';
 import { OF_CONTAINER, plainText } from '../log-lines/lines.ts';
 import { isSure, namesFailure, templateOf } from './template.ts';

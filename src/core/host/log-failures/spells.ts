@@ -1,8 +1,8 @@
 // Judges one kind of failure by its spells: runs of lines without a long pause.
 //
 // Invariant: a harmless spell only makes the next ones wait longer. So a kind that each deploy logs briefly is still told when it stays.
-import type { Millis } from '../ids.ts';
-import { logFailures } from '../limits/log-failures.ts';
+import type { Millis } from '../../base/ids.ts';
+import { logFailures } from '../../base/limits/log-failures.ts';
 import type { Line } from '../log-lines/lines.ts';
 
 const { gapMs, slotMs, slotsMin, usualFactor, proofMs } = logFailures;

@@ -1,10 +1,10 @@
 // Chooses the lines of a unit's last run that its alert gets, if there is no room for all. The last ones alone are often the end of a stack
 // trace, or what the program says while it stops. So the lines that name the cause come first, and the rest of the room goes to their
 // neighbours and to the end.
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
 import { withoutHarmless } from '../log-failures/template.ts';
-import { countText } from '../units.ts';
+import { countText } from '../../base/text/units.ts';
 import { areWithinLimits, type Line, type LogLine } from './lines.ts';
 
 export interface JournalLine extends Line {

@@ -1,7 +1,7 @@
 // What to ask `journalctl` about a failure, and which lines of its answer belong to it.
-import type { Millis } from '../ids.ts';
-import { isObject } from '../is-object.ts';
-import { limits } from '../limits.ts';
+import type { Millis } from '../../base/ids.ts';
+import { isObject } from '../../base/is-object.ts';
+import { limits } from '../../base/limits.ts';
 import { chooseLines, type JournalLine } from './choose-lines.ts';
 import { KERNEL, lastLines, type Line, plainLine } from './lines.ts';
 

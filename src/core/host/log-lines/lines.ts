@@ -1,6 +1,6 @@
 // Lines of a journal as plain text of a limited size. Agents make them so, and brokers do it again, because they do not trust agents.
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
 
 export interface Line {
   readonly atMs: Millis;

@@ -1,7 +1,7 @@
 // What a search asks `journalctl`, and the lines in its answer. The arguments only save work: the reader tests each line again.
 import { lastingName } from '../containers/container.ts';
-import type { Millis } from '../ids.ts';
-import { isObject } from '../is-object.ts';
+import type { Millis } from '../../base/ids.ts';
+import { isObject } from '../../base/is-object.ts';
 import { textOf } from '../log-lines/journal.ts';
 import { KERNEL } from '../log-lines/lines.ts';
 import type { FoundLine } from './lines.ts';

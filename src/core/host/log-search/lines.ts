@@ -1,8 +1,8 @@
 // The lines that a search finds.
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
 import { plainLine, plainText } from '../log-lines/lines.ts';
-import type { vedette } from '../proto.ts';
+import type { vedette } from '../../data/proto/proto.ts';
 
 export interface FoundLine {
   readonly atMs: Millis;

@@ -1,16 +1,16 @@
 // The file of `vedette agent --log-patterns`: regular expressions whose lines the agent counts.
 import { RE2JS } from 're2js';
-import { didYouMean } from '../did-you-mean.ts';
-import { describeError, invalidArgument } from '../errors.ts';
-import { isObject } from '../is-object.ts';
-import { limits } from '../limits.ts';
-import { regexSize } from '../regex-size.ts';
+import { didYouMean } from '../../base/text/did-you-mean.ts';
+import { describeError, invalidArgument } from '../../base/errors.ts';
+import { isObject } from '../../base/is-object.ts';
+import { limits } from '../../base/limits.ts';
+import { regexSize } from '../../base/text/regex-size.ts';
 import type { FoundLine } from './lines.ts';
 import { forbiddenIn, parseNames, scopeOf, type Sources } from './scope.ts';
 
 export interface Pattern extends Sources {
   readonly name: string;
-  /** The units of work (core/work.ts) for each character of a line. */
+  /** The units of work (core/base/work.ts) for each character of a line. */
   readonly cost: number;
   matches(line: FoundLine): boolean;
 }

@@ -1,9 +1,9 @@
 // Whose lines may be read: those that the agent's flag --logs allows and that a question asks for.
 //
 // Invariant: `hasUnit` and `hasContainer` are false for all that the flag does not allow, whatever the question says.
-import { invalidArgument } from '../errors.ts';
-import { limits } from '../limits.ts';
-import { compileGlob, isGlob } from '../names.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
+import { compileGlob, isGlob } from '../../data/model/names.ts';
 
 /** Names and globs. Without units and containers, it asks for all of both. */
 export interface Sources {

@@ -1,5 +1,5 @@
 // Splits bytes that arrive in pieces into lines.
-import { limits } from '../limits.ts';
+import { limits } from '../../base/limits.ts';
 
 const { entryBytesMax } = limits.logSearch;
 

@@ -1,7 +1,7 @@
 // Chooses the programs that a host reports by name, and computes `other`.
-import type { Millis } from '../ids.ts';
-import { MIB } from '../limits/units.ts';
-import { OTHER, programLabels } from './program.ts';
+import type { Millis } from '../../base/ids.ts';
+import { MIB } from '../../base/limits/units.ts';
+import { OTHER, programLabels } from '../../data/model/program.ts';
 import { type Candidate, ShortList } from './short-list.ts';
 
 export interface ProgramUsage {

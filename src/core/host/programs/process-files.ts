@@ -1,5 +1,5 @@
 // Parses the files of a process in /proc, as proc(5) describes them, and the I/O counters of a cgroup.
-import { type ContainerCgroup, parseContainerCgroup } from '../linux-containers.ts';
+import { type ContainerCgroup, parseContainerCgroup } from '../../data/linux/linux-containers.ts';
 import { lastingUnit } from './units.ts';
 
 /** Times are in ticks of 10 ms. */

@@ -6,7 +6,7 @@
 // Invariants
 //   1. No tick counts twice. What a scan has seen of a process is taken out of the children's time of the ancestor that gets it.
 //   2. Ticks whose time is unknown count only as far as the host has used them since the last scan. So they make no spike.
-import type { Millis } from '../ids.ts';
+import type { Millis } from '../../base/ids.ts';
 import { Fork } from './forks.ts';
 import { type OwnerCgroup, parseOwnerCgroup, parseProcessStat, parseSharedPages } from './process-files.ts';
 import { type ProcessStat, programName } from './process-files.ts';

@@ -2,8 +2,8 @@
 //
 // A program has samples only while it is in its host's list. So its mean is the sum of its samples divided by the rows of its host, which
 // are as many as the samples of `other`. The mean of its own samples would rank a short job above a steady service.
-import { cached } from '../cached.ts';
-import { each, mapped, sorted, type Work } from '../work.ts';
+import { cached } from '../../base/cached.ts';
+import { each, mapped, sorted, type Work } from '../../base/work.ts';
 import {
   CONTAINER_NAME,
   isOther,
@@ -12,7 +12,7 @@ import {
   UNIT_NAME,
   WORKLOAD_NAME,
   workloadName,
-} from './program.ts';
+} from '../../data/model/program.ts';
 
 /** The samples of one program on one host. */
 export interface ProgramSum {

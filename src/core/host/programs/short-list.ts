@@ -1,6 +1,6 @@
 // The few things that get series of their own, out of many. Each change of the list is a new schema, so it changes rarely: a thing enters at
 // once, but leaves only after five quiet minutes, together with the others that have been quiet.
-import type { Millis } from '../ids.ts';
+import type { Millis } from '../../base/ids.ts';
 
 export interface Candidate {
   readonly key: string;

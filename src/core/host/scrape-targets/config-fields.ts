@@ -1,11 +1,11 @@
 // Reads the fields of a map in prometheus.yml. It collects all mistakes with their lines, and returns a default in the place of a wrong value.
 //
 // Invariant: a field that no code asks for is an error, so nothing is skipped in silence.
-import { didYouMean } from '../did-you-mean.ts';
-import type { Millis } from '../ids.ts';
-import { isObject } from '../is-object.ts';
-import { promqlDuration } from '../promql/literals.ts';
-import { sizeOf } from '../units.ts';
+import { didYouMean } from '../../base/text/did-you-mean.ts';
+import type { Millis } from '../../base/ids.ts';
+import { isObject } from '../../base/is-object.ts';
+import { promqlDuration } from '../../data/promql/literals.ts';
+import { sizeOf } from '../../base/text/units.ts';
 
 type Path = readonly (string | number)[];
 

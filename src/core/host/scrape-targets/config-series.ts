@@ -1,5 +1,5 @@
 // The series with which an agent tells the brokers about its --scrape-config. They belong to the agent's host.
-import { limits } from '../limits.ts';
+import { limits } from '../../base/limits.ts';
 import type { TargetLabels } from './target-state.ts';
 
 /** 1, with the label `error`, while the file has a problem; otherwise 0. */

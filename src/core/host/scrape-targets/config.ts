@@ -1,6 +1,6 @@
 // Reads prometheus.yml, and the files of its `scrape_config_files`. The agent uses the jobs; `vedette prometheus check` also the rest.
 import { type ClusterSettings, readClusterSettings } from '../kubernetes/monitors/settings.ts';
-import { type Json, listOf, objectOf, objectsOf } from '../loose-json.ts';
+import { type Json, listOf, objectOf, objectsOf } from '../../base/text/loose-json.ts';
 import { type ConfigDocument, type Fields, type Finding, readFields } from './config-fields.ts';
 import { readHttpSettings } from './http-settings.ts';
 import { type Job, readJob, readShared, type Shared } from './job.ts';

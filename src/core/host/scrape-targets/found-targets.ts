@@ -1,8 +1,8 @@
 // Turns the answers of files, HTTP servers, DNS and Docker into the labels of targets, with Prometheus's names.
-import { cached } from '../cached.ts';
-import { invalidArgument } from '../errors.ts';
-import { isObject } from '../is-object.ts';
-import { type Json, listOf, objectOf, textOf } from '../loose-json.ts';
+import { cached } from '../../base/cached.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import { isObject } from '../../base/is-object.ts';
+import { type Json, listOf, objectOf, textOf } from '../../base/text/loose-json.ts';
 import { type ConfigDocument, type Finding, findingText, readFields } from './config-fields.ts';
 import { type DnsType, type DockerSettings, type Group, readGroup } from './source-settings.ts';
 import type { TargetLabels } from './target-state.ts';

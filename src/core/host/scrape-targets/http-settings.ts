@@ -1,8 +1,8 @@
 // Reads how a job or a source of targets logs in, whom it trusts, and which proxy it uses.
-import { isProxyUrl } from '../http-url.ts';
-import { hasUnescapedLogin } from '../url-login.ts';
+import { isProxyUrl } from '../../base/net/http-url.ts';
+import { hasUnescapedLogin } from '../../base/net/url-login.ts';
 import type { Fields, Place } from './config-fields.ts';
-import { isUrl, toUrl } from '../url.ts';
+import { isUrl, toUrl } from '../../base/net/url.ts';
 
 /** A text that stands in the configuration, or in a file of its own. Both are '' if there is none. */
 export interface Secret {

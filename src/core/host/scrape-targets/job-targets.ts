@@ -1,12 +1,12 @@
 // Makes the targets of one job from what its sources have found.
-import { limits } from '../limits.ts';
+import { limits } from '../../base/limits.ts';
 import type { Job } from './job.ts';
 import type { Dialect } from './relabel.ts';
 import type { DroppedTarget, FoundTarget, TargetLabels } from './target-state.ts';
 import { type JobTarget, targetOf } from './target.ts';
 import { labelsSize, targetSize } from './target-size.ts';
-import { sizeText } from '../units.ts';
-import type { Work } from '../work.ts';
+import { sizeText } from '../../base/text/units.ts';
+import type { Work } from '../../base/work.ts';
 
 export interface JobTargets {
   readonly targets: readonly JobTarget[];
@@ -16,7 +16,7 @@ export interface JobTargets {
 
 const { jobTargetsMax, jobSizeMax, droppedShownMax } = limits.scrape;
 const PROBLEMS_MAX = 5;
-/** Units of work (core/work.ts) to relabel a target. */
+/** Units of work (core/base/work.ts) to relabel a target. */
 const TARGET_UNITS = 10_000;
 const SELECT_UNITS = 200;
 

@@ -1,9 +1,9 @@
 // Reads one item of `scrape_configs`.
-import { describeError } from '../errors.ts';
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import type { PageRules } from '../protocols/scrape/scrape.ts';
-import { durationText } from '../units.ts';
+import { describeError } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import type { PageRules } from '../../data/protocols/scrape/scrape.ts';
+import { durationText } from '../../base/text/units.ts';
 import type { Fields, Place } from './config-fields.ts';
 import { type HttpSettings, readHttpSettings } from './http-settings.ts';
 import { type Dialect, type Relabel, readRelabelling } from './relabel.ts';

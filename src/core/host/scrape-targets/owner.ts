@@ -1,7 +1,7 @@
 // Chooses the agent that scrapes a target, by rendezvous hashing: of the live agents that have the target, the one with the highest rank.
 // So only the targets of an agent that comes or goes move. Agents of different releases share a group, so the ranks must never change.
-import { invalidArgument } from '../errors.ts';
-import { hash32 } from '../hash.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import { hash32 } from '../../base/hash.ts';
 
 /** @throws VedetteError INVALID_ARGUMENT */
 export function checkGroupName(name: string, field: string, shown = field): void {

@@ -1,8 +1,8 @@
 // The field `problem` of an agent's call. Its first line is about the file of --scrape-config, and each further one about an object of
 // Kubernetes.
-import { limits } from '../limits.ts';
+import { limits } from '../../base/limits.ts';
 import { secretsHider } from './shown-target.ts';
-import { cutText } from '../cut-text.ts';
+import { cutText } from '../../base/text/cut-text.ts';
 
 const { objectProblemsMax, problemMax } = limits.targets;
 

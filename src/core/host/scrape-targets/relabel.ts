@@ -1,9 +1,9 @@
 // Relabelling, as Prometheus applies it to targets and to samples. A label with an empty value does not exist.
-import { describeError, invalidArgument } from '../errors.ts';
-import { limits } from '../limits.ts';
-import { compileRegex, partsOfRegex, type Regex } from '../promql/regex.ts';
-import { copyOf } from '../protocols/scrape/known-series.ts';
-import { sizeText } from '../units.ts';
+import { describeError, invalidArgument } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
+import { compileRegex, partsOfRegex, type Regex } from '../../data/promql/regex.ts';
+import { copyOf } from '../../data/protocols/scrape/known-series.ts';
+import { sizeText } from '../../base/text/units.ts';
 import type { Fields } from './config-fields.ts';
 import { labelSize } from './target-size.ts';
 

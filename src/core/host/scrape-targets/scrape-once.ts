@@ -1,7 +1,7 @@
 // Keeps one of the targets that have the same URL. Monitors and annotations often find the same pod, and its series would count twice.
 //
 // Invariant: the result depends only on the order of the jobs and on the labels, so all agents of a group choose the same target.
-import { cached } from '../cached.ts';
+import { cached } from '../../base/cached.ts';
 import type { Job } from './job.ts';
 import type { DroppedTarget, TargetLabels } from './target-state.ts';
 import type { Target } from './target.ts';

@@ -1,5 +1,5 @@
 // Hides the secrets of a target before it leaves its agent. The labels of its series stay as they are, because every sample has them.
-import { hideSecrets, SECRET_NAME } from '../secrets.ts';
+import { hideSecrets, SECRET_NAME } from '../../base/net/secrets.ts';
 import type { TargetLabels } from './target-state.ts';
 
 const HIDDEN = '…';

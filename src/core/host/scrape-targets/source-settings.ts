@@ -1,8 +1,8 @@
-// Reads where a job gets its targets. actors/agent/scrape/sources.ts has a source for each kind.
-import { isHttp } from '../http-url.ts';
-import type { Millis } from '../ids.ts';
+// Reads where a job gets its targets. actors/agent/watch/scrape/sources.ts has a source for each kind.
+import { isHttp } from '../../base/net/http-url.ts';
+import type { Millis } from '../../base/ids.ts';
 import { type KubernetesSettings, readKubernetes } from '../kubernetes/settings.ts';
-import { limits } from '../limits.ts';
+import { limits } from '../../base/limits.ts';
 import type { Fields } from './config-fields.ts';
 import { type HttpSettings, type Locate, readHttpSettings } from './http-settings.ts';
 import type { Dialect } from './relabel.ts';

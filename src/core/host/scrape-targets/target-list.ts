@@ -1,9 +1,9 @@
 // The answer of /prometheus/api/v1/targets. A target that the agents of a group share is listed once, with the state that its owner reports.
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import { sortedLabels } from '../names.ts';
-import { ageText } from '../units.ts';
-import { each, mapped, sorted, type Work } from '../work.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { sortedLabels } from '../../data/model/names.ts';
+import { ageText } from '../../base/text/units.ts';
+import { each, mapped, sorted, type Work } from '../../base/work.ts';
 import { outranks } from './owner.ts';
 import { isAlive, type Listed, type Scraper, type TargetRoster } from './target-roster.ts';
 import { durationLabel } from './target.ts';

@@ -5,15 +5,15 @@
 //
 // Invariant: an agent hears that a peer has a target only if that peer is alive, and has listed the target with the same `instance`.
 // Times are monotonic.
-import { cached } from '../cached.ts';
-import { VedetteError } from '../errors.ts';
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import { vedette } from '../proto.ts';
-import { createSpareRoom, type TokenHosts, withSpare } from '../spare-room.ts';
-import { sizeText } from '../units.ts';
+import { cached } from '../../base/cached.ts';
+import { VedetteError } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { vedette } from '../../data/proto/proto.ts';
+import { createSpareRoom, type TokenHosts, withSpare } from '../../data/cluster/spare-room.ts';
+import { sizeText } from '../../base/text/units.ts';
 import { splitProblems } from './problem-lines.ts';
-import { cutText } from '../cut-text.ts';
+import { cutText } from '../../base/text/cut-text.ts';
 
 type Call = vedette.v1.SyncTargetsRequest;
 

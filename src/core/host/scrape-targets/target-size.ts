@@ -1,10 +1,10 @@
 // Bounds what a source of targets can cost. Targets share the labels of their group, so a short answer can stand for gigabytes.
 //
 // Invariant: a source keeps shared labels as a layer (`FoundTarget`). They are copied only after their size was checked.
-import { cached } from '../cached.ts';
-import { invalidArgument } from '../errors.ts';
-import { limits } from '../limits.ts';
-import { sizeText } from '../units.ts';
+import { cached } from '../../base/cached.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
+import { sizeText } from '../../base/text/units.ts';
 import type { FoundTarget, TargetLabels } from './target-state.ts';
 
 const { foundSizeMax } = limits.scrape;

@@ -1,5 +1,5 @@
 // Describes the targets of a scraper, for the page Targets and for the agents that share them. Nothing here holds a secret.
-import type { Millis } from '../ids.ts';
+import type { Millis } from '../../base/ids.ts';
 
 export type TargetLabels = Readonly<Record<string, string>>;
 

@@ -1,11 +1,11 @@
 // Makes a target from the labels that a source has found, as Prometheus does.
 //
 //   found labels + defaults of the job ─▶ discovered labels ─▶ relabelling ─▶ URL, interval and timeout; labels without `__`
-import { describeError } from '../errors.ts';
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import { promqlDuration } from '../promql/literals.ts';
-import { hideSecrets, quotedAddress, SECRET_NAME } from '../secrets.ts';
+import { describeError } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { promqlDuration } from '../../data/promql/literals.ts';
+import { hideSecrets, quotedAddress, SECRET_NAME } from '../../base/net/secrets.ts';
 import { isLoopbackUrl } from './http-settings.ts';
 import type { Job } from './job.ts';
 import type { Dialect } from './relabel.ts';

@@ -1,6 +1,6 @@
 // Matches the names of files as Go does: `*`, `?`, `[a-c]` and `[^a-c]`. Unlike a shell, `*` also matches a leading dot.
 import { RE2JS } from 're2js';
-import { compileRegex } from '../promql/regex.ts';
+import { compileRegex } from '../../data/promql/regex.ts';
 
 /** @throws VedetteError INVALID_ARGUMENT for a class such as `[z-a]`. */
 export function wildcardPattern(name: string): { test(name: string): boolean } {

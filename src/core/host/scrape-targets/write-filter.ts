@@ -1,8 +1,8 @@
 // Reads the rules of --remote-write-filter: `write_relabel_configs`, alone in a file or in an item of `remote_write` of a prometheus.yml.
 //
 // Invariant: a file without rules for this receiver is an error. Without a filter, the receiver would get all series.
-import type { WriteFilter } from '../protocols/encode-write-request.ts';
-import { parseUrl } from '../url.ts';
+import type { WriteFilter } from '../../data/protocols/encode-write-request.ts';
+import { parseUrl } from '../../base/net/url.ts';
 import { type ConfigDocument, type Fields, type Finding, readFields } from './config-fields.ts';
 import { readExternalLabels } from './config.ts';
 import { type Dialect, readRelabelling } from './relabel.ts';

@@ -4,7 +4,7 @@
 //   more text
 //   more text | figures
 //   figures                     a figure is 'label'=value[unit];[warning];[critical];[min];[max]
-import { limits } from '../limits.ts';
+import { limits } from '../../base/limits.ts';
 import { plainText } from '../log-lines/lines.ts';
 
 /** The ends of a threshold. A plugin complains `below` or `above` them, or `from` one `to` the other. */

@@ -1,16 +1,16 @@
 // Judges the runs of a script, and writes its series.
 //
 // Invariants
-//   1. The level rises as a check goes down (../checks/tries.ts). An unknown result counts as a warning, but never lowers the level.
+//   1. The level rises as a check goes down (../../base/tries.ts). An unknown result counts as a warning, but never lowers the level.
 //      As in Nagios, a run that gives none of the four exit codes is critical.
 //   2. A warning that has become critical stays, so that nobody hears of a recovery while things get worse.
 //   3. The reason changes only with the level. So an output with a time or a count in it makes no new series.
 //   4. The level falls after two better runs in a row, and only once the rules have had the time to see the last failure.
-import { Tries } from '../checks/tries.ts';
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
+import { Tries } from '../../base/tries.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
 import { plainText } from '../log-lines/lines.ts';
-import { objectOf, textOf } from '../loose-json.ts';
+import { objectOf, textOf } from '../../base/text/loose-json.ts';
 import type { Page } from '../services/page.ts';
 import { type Figure, parsePluginOutput, type PluginOutput } from './plugin-output.ts';
 

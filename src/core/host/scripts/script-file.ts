@@ -1,11 +1,11 @@
 // The file of `vedette agent --scripts`: the commands that the agent runs.
-import { retriesOf } from '../checks/tries.ts';
-import { didYouMean } from '../did-you-mean.ts';
-import { describeError, invalidArgument } from '../errors.ts';
-import type { Millis } from '../ids.ts';
-import { isObject } from '../is-object.ts';
-import { limits } from '../limits.ts';
-import { durationText, parseDuration } from '../units.ts';
+import { retriesOf } from '../../base/tries.ts';
+import { didYouMean } from '../../base/text/did-you-mean.ts';
+import { describeError, invalidArgument } from '../../base/errors.ts';
+import type { Millis } from '../../base/ids.ts';
+import { isObject } from '../../base/is-object.ts';
+import { limits } from '../../base/limits.ts';
+import { durationText, parseDuration } from '../../base/text/units.ts';
 
 export interface Script {
   readonly name: string;

@@ -1,5 +1,5 @@
 // The services that vedette knows: one for each file in services/.
-import { SERVICES } from '../../../gen/services/catalog.ts';
+import { SERVICES } from '../../../../gen/services/catalog.ts';
 import type { ServiceFacts } from './tables.ts';
 
 export { SERVICES };

@@ -1,9 +1,9 @@
 // Decides how far each found service is watched, and which step mends the rest. Pages, commands and the installer all ask this file.
-import { rankOf } from '../alerts/severity.ts';
-import { cached } from '../cached.ts';
-import { instanceName } from '../instances.ts';
-import { shortList } from '../units.ts';
-import type { HostService } from './host-service.ts';
+import { rankOf } from '../../base/severity.ts';
+import { cached } from '../../base/cached.ts';
+import { instanceName } from '../../base/instances.ts';
+import { shortList } from '../../base/text/units.ts';
+import type { HostService } from '../../data/model/host-service.ts';
 
 /** `outages`: these are told, but there are no figures. */
 export type Watch = 'full' | 'outages' | 'none';

@@ -1,6 +1,6 @@
 // Tells errors that go on from those of a moment, as in a failover. A server only counts them, so this looks at each reading of the counter.
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
 
 const { beginsMs, steadyMs, steadyRises, pauseMs } = limits.services.errors;
 

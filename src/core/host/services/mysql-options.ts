@@ -1,5 +1,5 @@
 // Finds the port and the socket of a MySQL or MariaDB in its arguments and its option files.
-import { limits } from '../limits.ts';
+import { limits } from '../../base/limits.ts';
 
 export interface OptionFiles {
   /** Returns '' for a file that cannot be read. */

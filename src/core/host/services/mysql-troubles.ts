@@ -1,8 +1,8 @@
 // Tells from one reading after another whether MySQL or MariaDB restarts, refuses clients, or lets them wait. mysqld_exporter lacks these series.
 //
 // Invariant: each trouble has at most one series, so it is one alert.
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
 import { ErrorSpell } from './error-spell.ts';
 import type { Row } from './mysql-packets.ts';
 import type { Figures } from './mysql-page.ts';

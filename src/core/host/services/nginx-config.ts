@@ -1,6 +1,6 @@
 // Finds the ports, the upstreams and the `stub_status` pages in the configuration of nginx, so that the agent need not probe for them.
-import { cached } from '../cached.ts';
-import { limits } from '../limits.ts';
+import { cached } from '../../base/cached.ts';
+import { limits } from '../../base/limits.ts';
 import { exampleOf } from './pattern-example.ts';
 
 export interface NginxServer {

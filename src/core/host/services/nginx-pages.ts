@@ -1,6 +1,6 @@
 // The ways to ask an nginx for its `stub_status` pages. The configuration does not tell which one works: a server may redirect, forbid an
 // address, or lose a name to another server. So the agent tries them in turn.
-import { limits } from '../limits.ts';
+import { limits } from '../../base/limits.ts';
 import { isLoopbackHost, type Listener } from './listeners.ts';
 import type { NginxConfig, NginxServer } from './nginx-config.ts';
 import { exampleOf } from './pattern-example.ts';

@@ -1,5 +1,5 @@
 // Finds the upstreams of nginx that are on its own host. The list of listeners tells whether they run, so the agent connects to none.
-import { limits } from '../limits.ts';
+import { limits } from '../../base/limits.ts';
 import { isLoopbackHost } from './listeners.ts';
 import type { NginxConfig } from './nginx-config.ts';
 

@@ -1,5 +1,5 @@
 // Writes lines of Prometheus's text format, for the readers of services.
-import type { Labels } from '../labels.ts';
+import type { Labels } from '../../data/model/labels.ts';
 
 const SPECIAL = /["\\\n]/g;
 const escaped = (value: string): string => value.replace(SPECIAL, (one) => (one === '\n' ? '\\n' : `\\${one}`));

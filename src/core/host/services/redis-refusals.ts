@@ -1,7 +1,7 @@
 // Tells from successive answers to INFO why Redis refuses its clients. The agent never tries a write.
-import { cached } from '../cached.ts';
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
+import { cached } from '../../base/cached.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
 import { ErrorSpell } from './error-spell.ts';
 import type { Page } from './page.ts';
 import type { RedisFields } from './redis-info.ts';

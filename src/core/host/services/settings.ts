@@ -1,8 +1,8 @@
 // Parses the flag --service, which has the settings of single services: `NAME[:PORT]=off` or `NAME[:PORT].SETTING=VALUE`.
-import { didYouMean } from '../did-you-mean.ts';
-import { invalidArgument } from '../errors.ts';
-import { splitSelectors } from '../names.ts';
-import { isUrl, toUrl } from '../url.ts';
+import { didYouMean } from '../../base/text/did-you-mean.ts';
+import { invalidArgument } from '../../base/errors.ts';
+import { splitSelectors } from '../../data/model/names.ts';
+import { isUrl, toUrl } from '../../base/net/url.ts';
 
 const SETTINGS = ['address', 'user', 'password-file', 'database'] as const;
 type Setting = (typeof SETTINGS)[number];

@@ -35,7 +35,7 @@ export interface MetricFacts {
 
 export interface ServiceChart {
   readonly title: string;
-  /** A unit of core/dashboards/units.ts. */
+  /** A unit of core/features/saved-dashboards/units.ts. */
   readonly unit: string;
   /** The name and the query of each line, with `$host` as a matcher. A line is left out unless the host has the metrics of its query. */
   readonly lines: Readonly<Record<string, string>>;

@@ -1,5 +1,5 @@
 // Reads a line of an access log without knowing its format. Visitors write parts of each line, so no pattern may backtrack far.
-import { isObject } from '../is-object.ts';
+import { isObject } from '../../base/is-object.ts';
 
 /** A text that the line lacks is empty. */
 export interface Access {

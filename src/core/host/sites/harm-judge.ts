@@ -3,7 +3,7 @@
 // The usual share is only an estimate, and a poor one on a new site. So a second test must show that the share has changed at all.
 //
 // Invariants: trouble never changes what is usual, and only requests end it.
-import { sites } from '../limits/sites.ts';
+import { sites } from '../../base/limits/sites.ts';
 import { slowText } from './pace.ts';
 import type { Harm, Tally } from './site-tally.ts';
 

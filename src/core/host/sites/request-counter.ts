@@ -1,6 +1,6 @@
 // Finds the site of each access line. A request without a name that can be trusted counts under the name of its log.
-import { hash32 } from '../hash.ts';
-import { sites as limits } from '../limits/sites.ts';
+import { hash32 } from '../../base/hash.ts';
+import { sites as limits } from '../../base/limits/sites.ts';
 import type { LineCounter, LogSource } from '../log-counts.ts';
 import { type Access, parseAccessLine } from './access-line.ts';
 import { recall, SiteTally, type Tally } from './site-tally.ts';

@@ -1,8 +1,8 @@
 // Counts the requests of one site. One idea tells an outage from noise: a request is bad if its route has done better before.
 //
 // Invariant: paths and clients are kept only as hashes, and are no part of the counts.
-import { hash32 } from '../hash.ts';
-import { sites } from '../limits/sites.ts';
+import { hash32 } from '../../base/hash.ts';
+import { sites } from '../../base/limits/sites.ts';
 import type { Access } from './access-line.ts';
 import { isSlow, learnPace, type Pace } from './pace.ts';
 

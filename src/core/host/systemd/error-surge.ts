@@ -1,7 +1,7 @@
 // Tells from a unit's errors in each slot of time whether it suddenly logs many more than is usual for it.
 //
 // Invariant: a surge does not change what is usual, so it lasts as long as the errors do.
-import { limits } from '../limits.ts';
+import { limits } from '../../base/limits.ts';
 
 const { errorsMin, errorsFactor, surgeSlots, learningSlots, usualSlots } = limits.systemd;
 

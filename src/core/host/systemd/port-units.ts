@@ -1,9 +1,9 @@
 // Tells which systemd unit listens on which port. /proc shows that only to root, but `ss` gives everybody the cgroup of a socket, with cgroup v2
 // and since Linux 5.8.
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
 import { systemUnitOf } from '../programs/units.ts';
-import type { PortUnits } from '../services/host-service.ts';
+import type { PortUnits } from '../../data/model/host-service.ts';
 
 export const SS_ARGUMENTS = ['--no-header', '--listening', '--tcp', '--numeric', '--cgroup'];
 

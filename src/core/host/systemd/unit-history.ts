@@ -5,8 +5,8 @@
 //   2. Restarts from before the first look count as one at most.
 //   3. A loop that ends in `failed` lasts until the unit is repaired, so that its alert does not end while the unit is dead.
 //   4. Ends that are a minute apart count only if they are known to be failures. A worker may end on purpose, to be started afresh.
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
 import type { UnitState } from './unit-state.ts';
 
 const { loopEnds, loopWithinMs, loopLastsMs, plannedRunMs, calmMs, stuckMs } = limits.systemd;

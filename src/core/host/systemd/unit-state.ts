@@ -1,5 +1,5 @@
 // Parses what `systemctl` prints about units.
-import { limits } from '../limits.ts';
+import { limits } from '../../base/limits.ts';
 
 export interface ListedUnit {
   readonly name: string;

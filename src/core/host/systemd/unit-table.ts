@@ -1,7 +1,7 @@
 // What is wrong with the units of a host, from what `systemctl` says at each look.
-import { cached } from '../cached.ts';
-import type { Millis } from '../ids.ts';
-import { objectsOf, textOf } from '../loose-json.ts';
+import { cached } from '../../base/cached.ts';
+import type { Millis } from '../../base/ids.ts';
+import { objectsOf, textOf } from '../../base/text/loose-json.ts';
 import { UnitHistory } from './unit-history.ts';
 import type { ListedUnit, UnitState } from './unit-state.ts';
 

@@ -4,11 +4,11 @@
 //
 // Invariant: a wrong cause is worse than none. So there is no chain if its end is in doubt: if its branches end at different places, if it
 // is too long or goes round, or if a program on it may wait for something that cannot be seen.
-import { isLoopback } from '../loopback.ts';
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
+import { isLoopback } from '../../base/net/loopback.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
 import { serviceNamed } from '../services/catalog.ts';
-import type { HostService, ServiceList } from '../services/host-service.ts';
+import type { HostService, ServiceList } from '../../data/model/host-service.ts';
 import { type HostWaits, OF_USER, type Program, type Wait } from './host-waits.ts';
 import { OTHER_PEERS } from './series.ts';
 

@@ -1,7 +1,7 @@
 // Finds the listeners that have gone while their clients still come. Time passes in slots of ten seconds.
 //
 // The kernel counts refusals for a whole network, and names no port. So only those count that exceed what was usual just before the listener went.
-import type { Labels } from '../promql/samples.ts';
+import type { Labels } from '../../data/promql/samples.ts';
 import { isPath, type Listening } from './network-tables.ts';
 
 /** The refused connects of one slot: those of this network's programs, and those of any client. */

@@ -2,11 +2,11 @@
 //
 //   ──── before: the usual number of each wait ────┬──── the outage may have begun ────┬─ now
 //                                                fromMs
-import type { Millis } from '../ids.ts';
-import { limits } from '../limits.ts';
-import { CONTAINER_NAME, PROGRAM_NAME, UNIT_NAME } from '../programs/program.ts';
-import { promqlLabel } from '../prometheus/names.ts';
-import { type Labels, presentSteps, type Steps, type StepSeries, timeOf } from '../promql/samples.ts';
+import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
+import { CONTAINER_NAME, PROGRAM_NAME, UNIT_NAME } from '../../data/model/program.ts';
+import { promqlLabel } from '../../data/prometheus/names.ts';
+import { type Labels, presentSteps, type Steps, type StepSeries, timeOf } from '../../data/promql/samples.ts';
 import { PEER_ADDRESS, PEER_PORT, PEER_WAITING, PORT_WAITING, SOCKETS, USER_NAME, WAIT_REASON } from './series.ts';
 
 export interface Program {

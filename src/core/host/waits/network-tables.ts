@@ -1,6 +1,6 @@
 // Reads the listeners and the peers of one network namespace from its tables in /proc. Netlink shows only the agent's own namespace.
-import { cached } from '../cached.ts';
-import { parseTcpTable } from '../linux/tcp-table.ts';
+import { cached } from '../../base/cached.ts';
+import { parseTcpTable } from '../../data/linux/tcp-table.ts';
 import { hostOf, isLoopbackHost } from '../services/listeners.ts';
 import { addressText, type SocketGroup } from './socket-list.ts';
 

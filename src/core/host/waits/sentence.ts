@@ -1,6 +1,6 @@
 // Says whom a chain of waits ends at.
-import { limits } from '../limits.ts';
-import { shownName } from '../own-hosts.ts';
+import { limits } from '../../base/limits.ts';
+import { shownName } from '../../data/model/own-hosts.ts';
 import { serviceNamed } from '../services/catalog.ts';
 import type { Fleet, Hop, Server } from './follow.ts';
 import { OF_USER, type Program } from './host-waits.ts';

@@ -1,8 +1,8 @@
 // Counts the TCP sockets that native/sockets.cc lists: who is connected to whom, and who waits.
 //
 // The kernel knows no requests. It knows when a socket last sent and received data, so a client that spoke last is taken to wait.
-import { cached } from '../cached.ts';
-import { limits } from '../limits.ts';
+import { cached } from '../../base/cached.ts';
+import { limits } from '../../base/limits.ts';
 import type { Reason } from './series.ts';
 
 export interface SocketList {

@@ -1,6 +1,6 @@
 // What an alert waits for, as it is recorded with the alert.
-import type { Millis } from '../ids.ts';
-import type { vedette } from '../proto.ts';
+import type { Millis } from '../../base/ids.ts';
+import type { vedette } from '../../data/proto/proto.ts';
 
 /** The side of a connection that is waited for. */
 export interface Waited {

@@ -1,10 +1,10 @@
 // The voters of the control group: single situations, and a check that the steps always reach the goal.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { type MembersSituation, type MembersStep, nextMembersStep } from '../../src/machines/control-members.ts';
-import { type Configuration, isMemberOf } from '../../src/machines/raft/membership.ts';
-import { fc } from '../support/fast-check.ts';
+import type { BrokerId } from '../../../../src/core/base/ids.ts';
+import { type MembersSituation, type MembersStep, nextMembersStep } from '../../../../src/machines/control-members.ts';
+import { type Configuration, isMemberOf } from '../../../../src/machines/raft/membership.ts';
+import { fc } from '../../../support/fast-check.ts';
 
 interface Setup {
   /** One letter for each broker. A capital letter means that the broker is leaving, and `?` before a letter that it has never connected. */

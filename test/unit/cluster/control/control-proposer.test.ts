@@ -1,16 +1,16 @@
 // Changes of the cluster are proposed to a leader that moves, dies or responds late. Each must be made only once.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { createControlProposer } from '../../src/actors/control/control-proposer.ts';
-import { createLeaderCalls } from '../../src/actors/peers/leader-calls.ts';
-import { createControlSessions } from '../../src/core/control/control-sessions.ts';
-import { createControlState } from '../../src/core/control/control-state.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { notDone } from '../../src/core/outcome.ts';
-import type { RpcOutcome } from '../../src/streams/envelope.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { createControlProposer } from '../../../../src/actors/cluster/control/control-proposer.ts';
+import { createLeaderCalls } from '../../../../src/actors/cluster/peers/leader-calls.ts';
+import { createControlSessions } from '../../../../src/core/features/control/control-sessions.ts';
+import { createControlState } from '../../../../src/core/features/control/control-state.ts';
+import type { BrokerId } from '../../../../src/core/base/ids.ts';
+import { limits } from '../../../../src/core/base/limits.ts';
+import { notDone } from '../../../../src/core/data/cluster/outcome.ts';
+import type { RpcOutcome } from '../../../../src/streams/envelope.ts';
+import { createRandom } from '../../../../src/streams/random.ts';
+import { createVirtualClock } from '../../../../src/streams/time/virtual-clock.ts';
 
 const A = 'a' as BrokerId;
 const B = 'b' as BrokerId;

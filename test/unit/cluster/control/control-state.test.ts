@@ -2,16 +2,16 @@
 import { strict as assert } from 'node:assert';
 import type { Arbitrary } from 'fast-check';
 import { test } from 'uvu';
-import { type ControlSessions, createControlSessions } from '../../src/core/control/control-sessions.ts';
+import { type ControlSessions, createControlSessions } from '../../../../src/core/features/control/control-sessions.ts';
 import {
   type ControlChange,
   createControlState,
   encodeControlEntry,
   isControlEntry,
-} from '../../src/core/control/control-state.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { fc } from '../support/fast-check.ts';
+} from '../../../../src/core/features/control/control-state.ts';
+import type { BrokerId } from '../../../../src/core/base/ids.ts';
+import { limits } from '../../../../src/core/base/limits.ts';
+import { fc } from '../../../support/fast-check.ts';
 
 interface Options {
   readonly stampMs?: number;

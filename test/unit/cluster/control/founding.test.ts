@@ -2,11 +2,11 @@
 import { strict as assert } from 'node:assert';
 import { Subject } from 'rxjs';
 import { test } from 'uvu';
-import { foundingVerdict, watchFounding } from '../../src/actors/control/founding.ts';
-import type { PeerView } from '../../src/actors/peers/peers.ts';
-import type { BrokerId, ClusterId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { foundingVerdict, watchFounding } from '../../../../src/actors/cluster/control/founding.ts';
+import type { PeerView } from '../../../../src/actors/cluster/peers/peers.ts';
+import type { BrokerId, ClusterId } from '../../../../src/core/base/ids.ts';
+import { limits } from '../../../../src/core/base/limits.ts';
+import { createVirtualClock } from '../../../../src/streams/time/virtual-clock.ts';
 
 const [A, B, C] = ['a', 'b', 'c'] as [BrokerId, BrokerId, BrokerId];
 const X = 'x' as ClusterId;

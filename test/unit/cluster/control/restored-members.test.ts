@@ -1,12 +1,12 @@
 import { NEVER } from 'rxjs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createControlGroup } from '../../src/actors/control/control-group.ts';
-import type { FeatureSwitch } from '../../src/actors/control/feature-switch.ts';
-import type { RaftGroup, StateMachine } from '../../src/actors/raft/raft-group.ts';
-import { type ControlChange, encodeControlEntry } from '../../src/core/control/control-state.ts';
-import { type ClusterId, parseBrokerId } from '../../src/core/ids.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { createControlGroup } from '../../../../src/actors/cluster/control/control-group.ts';
+import type { FeatureSwitch } from '../../../../src/actors/cluster/control/feature-switch.ts';
+import type { RaftGroup, StateMachine } from '../../../../src/actors/cluster/raft/raft-group.ts';
+import { type ControlChange, encodeControlEntry } from '../../../../src/core/features/control/control-state.ts';
+import { type ClusterId, parseBrokerId } from '../../../../src/core/base/ids.ts';
+import { createVirtualClock } from '../../../../src/streams/time/virtual-clock.ts';
 
 /** b2 says hello before the leader replays a log in which b2 is removed, and added again. */
 function incarnationAfter(...removal: readonly ControlChange[]): string | undefined {

@@ -1,13 +1,13 @@
-// One heartbeat per pair of brokers replaces the heartbeats of idle groups. test/sim/raft-groups.test.ts tests this with whole groups.
+// One heartbeat per pair of brokers replaces the heartbeats of idle groups. test/sim/cluster/raft-groups.test.ts tests this with whole groups.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { createBrokerHeartbeats } from '../../src/actors/peers/broker-heartbeats.ts';
-import type { RaftGroup } from '../../src/actors/raft/raft-group.ts';
-import type { BrokerId, GroupId } from '../../src/core/ids.ts';
-import type { BrokerHeartbeat } from '../../src/streams/envelope.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { createFakeRaft } from '../support/fake-raft.ts';
+import { createBrokerHeartbeats } from '../../../../src/actors/cluster/peers/broker-heartbeats.ts';
+import type { RaftGroup } from '../../../../src/actors/cluster/raft/raft-group.ts';
+import type { BrokerId, GroupId } from '../../../../src/core/base/ids.ts';
+import type { BrokerHeartbeat } from '../../../../src/streams/envelope.ts';
+import { createRandom } from '../../../../src/streams/random.ts';
+import { createVirtualClock } from '../../../../src/streams/time/virtual-clock.ts';
+import { createFakeRaft } from '../../../support/fake-raft.ts';
 
 const GROUPS: GroupId[] = ['control', 'shard-0', 'shard-1', 'shard-2'];
 

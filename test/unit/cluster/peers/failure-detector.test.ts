@@ -6,7 +6,7 @@ import {
   type FailureDetector,
   newDetector,
   normalSilenceMs,
-} from '../../src/machines/raft/failure-detector.ts';
+} from '../../../../src/machines/raft/failure-detector.ts';
 
 const GAP_MAX_MS = 500;
 

@@ -1,10 +1,10 @@
 // The chart of the link to another broker, event by event.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { type PeerLinkEffect, type PeerLinkEvent, peerLinkMachine } from '../../src/machines/peer-link.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { runMachine, type Untimed } from '../../src/streams/run-machine.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { type PeerLinkEffect, type PeerLinkEvent, peerLinkMachine } from '../../../../src/machines/peer-link.ts';
+import { createInspector } from '../../../../src/streams/charts/inspector.ts';
+import { runMachine, type Untimed } from '../../../../src/streams/charts/run-machine.ts';
+import { createVirtualClock } from '../../../../src/streams/time/virtual-clock.ts';
 
 type LinkEvent = Untimed<PeerLinkEvent>;
 

@@ -1,12 +1,12 @@
 // Connections between brokers: which side dials, who is refused, and how other parts of a broker are notified.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { FEATURES, REQUIRED_FEATURES } from '../../src/core/control/features.ts';
-import type { BrokerId, ClusterId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import type { PeerHello, PeerMessage, RaftEnvelope } from '../../src/streams/envelope.ts';
-import { createMemoryWirePair } from '../../src/streams/memory-wire.ts';
-import { createPeerNetwork, type PeerNode } from '../support/peer-network.ts';
+import { FEATURES, REQUIRED_FEATURES } from '../../../../src/core/features/control/features.ts';
+import type { BrokerId, ClusterId } from '../../../../src/core/base/ids.ts';
+import { limits } from '../../../../src/core/base/limits.ts';
+import type { PeerHello, PeerMessage, RaftEnvelope } from '../../../../src/streams/envelope.ts';
+import { createMemoryWirePair } from '../../../../src/streams/memory-wire.ts';
+import { createPeerNetwork, type PeerNode } from '../../../support/peer-network.ts';
 
 const A = 'a' as BrokerId;
 const B = 'b' as BrokerId;

@@ -1,14 +1,14 @@
-// Two brokers of a large cluster exchange few heartbeats. test/sim/many-brokers.test.ts has a whole cluster.
+// Two brokers of a large cluster exchange few heartbeats. test/sim/cluster/many-brokers.test.ts has a whole cluster.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { createBrokerHeartbeats } from '../../src/actors/peers/broker-heartbeats.ts';
-import { inTurn } from '../../src/actors/peers/rests.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import type { Confirmation } from '../../src/machines/raft/events.ts';
-import type { BrokerHeartbeat } from '../../src/streams/envelope.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { createFakeRaft } from '../support/fake-raft.ts';
+import { createBrokerHeartbeats } from '../../../../src/actors/cluster/peers/broker-heartbeats.ts';
+import { inTurn } from '../../../../src/actors/cluster/peers/rests.ts';
+import type { BrokerId } from '../../../../src/core/base/ids.ts';
+import type { Confirmation } from '../../../../src/machines/raft/events.ts';
+import type { BrokerHeartbeat } from '../../../../src/streams/envelope.ts';
+import { createRandom } from '../../../../src/streams/random.ts';
+import { createVirtualClock } from '../../../../src/streams/time/virtual-clock.ts';
+import { createFakeRaft } from '../../../support/fake-raft.ts';
 
 const A = 'a' as BrokerId;
 const B = 'b' as BrokerId;

@@ -1,20 +1,20 @@
 // Requests between brokers: sent directly or forwarded, and their outcomes when connections break.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { createRequestHandler } from '../../src/actors/broker/request-handler.ts';
-import { createLeaderWork } from '../../src/actors/control/leader-work.ts';
-import { createRpc, type Rpc } from '../../src/actors/peers/rpc.ts';
-import { createSchemaCache } from '../../src/actors/shard/schemas.ts';
-import { createRowQueue } from '../../src/actors/ingest/row-queue.ts';
-import { encodeProposal, type RowProposal } from '../../src/actors/shard/row-proposal.ts';
-import type { Shard } from '../../src/actors/shard/shard.ts';
-import { doneResult } from '../../src/core/control/control-sessions.ts';
-import type { BrokerId, HostId, ShardId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { notDone } from '../../src/core/outcome.ts';
-import type { RpcOutcome, RpcRequest } from '../../src/streams/envelope.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { createFakeRaft } from '../support/fake-raft.ts';
+import { createRequestHandler } from '../../../../src/actors/broker/request-handler.ts';
+import { createLeaderWork } from '../../../../src/actors/cluster/control/leader-work.ts';
+import { createRpc, type Rpc } from '../../../../src/actors/cluster/peers/rpc.ts';
+import { createSchemaCache } from '../../../../src/actors/cluster/shard/schemas.ts';
+import { createRowQueue } from '../../../../src/actors/storage/ingest/row-queue.ts';
+import { encodeProposal, type RowProposal } from '../../../../src/actors/cluster/shard/row-proposal.ts';
+import type { Shard } from '../../../../src/actors/cluster/shard/shard.ts';
+import { doneResult } from '../../../../src/core/features/control/control-sessions.ts';
+import type { BrokerId, HostId, ShardId } from '../../../../src/core/base/ids.ts';
+import { limits } from '../../../../src/core/base/limits.ts';
+import { notDone } from '../../../../src/core/data/cluster/outcome.ts';
+import type { RpcOutcome, RpcRequest } from '../../../../src/streams/envelope.ts';
+import { createVirtualClock } from '../../../../src/streams/time/virtual-clock.ts';
+import { createFakeRaft } from '../../../support/fake-raft.ts';
 
 const READ: RpcRequest = { what: 'read' };
 const ROWS: RpcRequest = { what: 'rows', shard: 0, proposal: Uint8Array.of(1, 2, 3) };

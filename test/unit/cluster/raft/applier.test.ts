@@ -1,11 +1,11 @@
 // How the groups of a broker share a turn of the event loop when they apply entries.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createApplier } from '../../src/actors/raft/applier.ts';
-import type { LogStore } from '../../src/actors/stores/log-store.ts';
-import { type ShardId, shardGroup } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { createApplier } from '../../../../src/actors/cluster/raft/applier.ts';
+import type { LogStore } from '../../../../src/actors/base/stores/log/log-store.ts';
+import { type ShardId, shardGroup } from '../../../../src/core/base/ids.ts';
+import { limits } from '../../../../src/core/base/limits.ts';
+import { createVirtualClock } from '../../../../src/streams/time/virtual-clock.ts';
 
 const CHUNKS_IN_TURN = 4;
 

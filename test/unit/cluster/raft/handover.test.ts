@@ -1,12 +1,12 @@
-// Which brokers take over the groups that a stopping broker leads. test/sim/raft-groups.test.ts tests this with whole groups.
+// Which brokers take over the groups that a stopping broker leads. test/sim/cluster/raft-groups.test.ts tests this with whole groups.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { handOver, type HandOverPorts } from '../../src/actors/broker/handover.ts';
-import type { RaftGroup } from '../../src/actors/raft/raft-group.ts';
-import type { BrokerId, GroupId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { createFakeRaft } from '../support/fake-raft.ts';
+import { handOver, type HandOverPorts } from '../../../../src/actors/broker/handover.ts';
+import type { RaftGroup } from '../../../../src/actors/cluster/raft/raft-group.ts';
+import type { BrokerId, GroupId } from '../../../../src/core/base/ids.ts';
+import { limits } from '../../../../src/core/base/limits.ts';
+import { createVirtualClock } from '../../../../src/streams/time/virtual-clock.ts';
+import { createFakeRaft } from '../../../support/fake-raft.ts';
 
 const [A, B, C, D] = ['a', 'b', 'c', 'd'] as [BrokerId, BrokerId, BrokerId, BrokerId];
 

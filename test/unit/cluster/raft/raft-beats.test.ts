@@ -1,7 +1,7 @@
 // How the Raft chart uses the heartbeats between brokers: they confirm a leader's followers, and tell a follower when its leader is silent.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { createCharts, DEFAULTS } from '../support/raft-charts.ts';
+import { createCharts, DEFAULTS } from '../../../support/raft-charts.ts';
 
 const THREE = ['a', 'b', 'c'];
 const NEVER = Number.NEGATIVE_INFINITY;

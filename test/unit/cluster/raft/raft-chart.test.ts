@@ -4,10 +4,10 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { packageRoot } from '../../src/actors/stores/package-root.ts';
-import { raftMachine } from '../../src/machines/raft/raft-machine.ts';
-import { situations } from '../support/raft-chart-situations.ts';
-import { tableOf } from '../support/raft-chart-table.ts';
+import { packageRoot } from '../../../../src/actors/base/stores/package-root.ts';
+import { raftMachine } from '../../../../src/machines/raft/raft-machine.ts';
+import { situations } from '../../../support/raft-chart-situations.ts';
+import { tableOf } from '../../../support/raft-chart-table.ts';
 
 const directory = new URL('test/raft-chart/', packageRoot);
 

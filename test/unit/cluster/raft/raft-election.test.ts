@@ -2,9 +2,9 @@
 // etcd/raft and hashicorp/raft.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import type { Term } from '../../src/core/ids.ts';
-import type { Vote, VoteReply } from '../../src/machines/raft/messages.ts';
-import { type Charts, createCharts, DEFAULTS, id, type UntimedEvent } from '../support/raft-charts.ts';
+import type { Term } from '../../../../src/core/base/ids.ts';
+import type { Vote, VoteReply } from '../../../../src/machines/raft/messages.ts';
+import { type Charts, createCharts, DEFAULTS, id, type UntimedEvent } from '../../../support/raft-charts.ts';
 
 const THREE = ['a', 'b', 'c'];
 

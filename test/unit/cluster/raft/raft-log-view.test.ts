@@ -1,10 +1,10 @@
 // A log view stores terms as runs of entries with the same term. These tests compare it with a plain list of terms.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import type { Term } from '../../src/core/ids.ts';
-import { cutAfter, extend, type LogView, lastNotAbove, runsBetween } from '../../src/machines/raft/log-view.ts';
-import { runsOf } from '../support/raft-charts.ts';
-import { fc } from '../support/fast-check.ts';
+import type { Term } from '../../../../src/core/base/ids.ts';
+import { cutAfter, extend, type LogView, lastNotAbove, runsBetween } from '../../../../src/machines/raft/log-view.ts';
+import { runsOf } from '../../../support/raft-charts.ts';
+import { fc } from '../../../support/fast-check.ts';
 
 /** A log as a plain list of terms, from entry `first` on. */
 interface Plain {

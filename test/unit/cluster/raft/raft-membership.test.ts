@@ -1,10 +1,10 @@
 // Configurations of a group, and their quorums (Raft dissertation §4).
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { changeTo, type Configuration } from '../../src/machines/raft/membership.ts';
-import { reachedByQuorum, tallyOf } from '../../src/machines/raft/quorum.ts';
-import { fc } from '../support/fast-check.ts';
+import type { BrokerId } from '../../../../src/core/base/ids.ts';
+import { changeTo, type Configuration } from '../../../../src/machines/raft/membership.ts';
+import { reachedByQuorum, tallyOf } from '../../../../src/machines/raft/quorum.ts';
+import { fc } from '../../../support/fast-check.ts';
 
 const ids = (...names: string[]) => names.map((name) => name as BrokerId);
 const simple = (...voters: string[]): Configuration => ({

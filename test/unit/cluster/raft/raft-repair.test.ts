@@ -1,7 +1,7 @@
 // A member that has lost acknowledged entries has no vote until a leader vouches for it.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { createCharts, DEFAULTS, id } from '../support/raft-charts.ts';
+import { createCharts, DEFAULTS, id } from '../../../support/raft-charts.ts';
 
 const THREE = ['a', 'b', 'c'];
 

@@ -2,10 +2,10 @@
 // corresponding tests of etcd/raft.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import type { Term } from '../../src/core/ids.ts';
-import type { Append, AppendReply, RaftMessage } from '../../src/machines/raft/messages.ts';
-import { matched, newProgress, probeFrom, sent } from '../../src/machines/raft/progress.ts';
-import { type Charts, createCharts, type Entry, id, runsOf, type UntimedEvent } from '../support/raft-charts.ts';
+import type { Term } from '../../../../src/core/base/ids.ts';
+import type { Append, AppendReply, RaftMessage } from '../../../../src/machines/raft/messages.ts';
+import { matched, newProgress, probeFrom, sent } from '../../../../src/machines/raft/progress.ts';
+import { type Charts, createCharts, type Entry, id, runsOf, type UntimedEvent } from '../../../support/raft-charts.ts';
 
 const THREE = ['a', 'b', 'c'];
 

@@ -3,8 +3,8 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { packageRoot } from '../../src/actors/stores/package-root.ts';
-import { runScript, titleOf } from '../support/raft-script.ts';
+import { packageRoot } from '../../../../src/actors/base/stores/package-root.ts';
+import { runScript, titleOf } from '../../../support/raft-script.ts';
 
 const directory = new URL('test/raft-scripts/', packageRoot);
 const files = readdirSync(directory)

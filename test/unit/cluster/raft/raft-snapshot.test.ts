@@ -2,8 +2,8 @@
 // corresponding tests of etcd/raft.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type Progress, newProgress, probeFrom, reconnected } from '../../src/machines/raft/progress.ts';
-import { type Charts, createCharts, id } from '../support/raft-charts.ts';
+import { type Progress, newProgress, probeFrom, reconnected } from '../../../../src/machines/raft/progress.ts';
+import { type Charts, createCharts, id } from '../../../support/raft-charts.ts';
 
 const test = suite('raft snapshots');
 

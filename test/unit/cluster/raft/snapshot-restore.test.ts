@@ -1,13 +1,13 @@
 // A restore that is interrupted must free the memory of the state that it has loaded so far.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { createLatency } from '../../scenarios/engine/sim/storage/latency.ts';
-import { createSimDisk } from '../../scenarios/engine/sim/storage/sim-disk.ts';
-import { createGroupSnapshots, type GroupSnapshotsPorts } from '../../src/actors/raft/snapshots/group-snapshots.ts';
-import { openSnapshots, type SnapshotMeta } from '../../src/actors/stores/snapshots.ts';
-import { crc32c } from '../../src/core/crc32c.ts';
-import { createRandom } from '../../src/streams/random.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { createLatency } from '../../../../scenarios/engine/sim/storage/latency.ts';
+import { createSimDisk } from '../../../../scenarios/engine/sim/storage/sim-disk.ts';
+import { createGroupSnapshots, type GroupSnapshotsPorts } from '../../../../src/actors/cluster/raft/snapshots/group-snapshots.ts';
+import { openSnapshots, type SnapshotMeta } from '../../../../src/actors/base/stores/snapshots/snapshots.ts';
+import { crc32c } from '../../../../src/core/base/crc32c.ts';
+import { createRandom } from '../../../../src/streams/random.ts';
+import { createVirtualClock } from '../../../../src/streams/time/virtual-clock.ts';
 
 /** A group that has loaded the first of two chunks. `calls` has the calls to each new state. */
 function halfRestored() {

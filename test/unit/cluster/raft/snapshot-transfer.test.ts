@@ -1,16 +1,16 @@
 // The transfer of snapshots between brokers, in virtual time: complete, resumed, refused, replaced and given up.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createSnapshotReceiver } from '../../src/actors/raft/snapshots/snapshot-receiver.ts';
-import { createSnapshotSender } from '../../src/actors/raft/snapshots/snapshot-sender.ts';
-import { encodeHeader } from '../../src/actors/stores/snapshots/header.ts';
-import { openSnapshots, type SnapshotMeta, type StoredSnapshot } from '../../src/actors/stores/snapshots.ts';
-import { crc32c } from '../../src/core/crc32c.ts';
-import type { BrokerId, ClusterId, GroupId } from '../../src/core/ids.ts';
-import { createMemoryWirePair, type MemoryWirePair } from '../../src/streams/memory-wire.ts';
-import type { SnapshotMessage } from '../../src/streams/snapshot-message.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { createMemoryDisk, type MemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
+import { createSnapshotReceiver } from '../../../../src/actors/cluster/raft/snapshots/snapshot-receiver.ts';
+import { createSnapshotSender } from '../../../../src/actors/cluster/raft/snapshots/snapshot-sender.ts';
+import { encodeHeader } from '../../../../src/actors/base/stores/snapshots/header.ts';
+import { openSnapshots, type SnapshotMeta, type StoredSnapshot } from '../../../../src/actors/base/stores/snapshots/snapshots.ts';
+import { crc32c } from '../../../../src/core/base/crc32c.ts';
+import type { BrokerId, ClusterId, GroupId } from '../../../../src/core/base/ids.ts';
+import { createMemoryWirePair, type MemoryWirePair } from '../../../../src/streams/memory-wire.ts';
+import type { SnapshotMessage } from '../../../../src/streams/snapshot-message.ts';
+import { createVirtualClock } from '../../../../src/streams/time/virtual-clock.ts';
+import { createMemoryDisk, type MemoryDisk } from '../../../../scenarios/engine/world/memory-disk.ts';
 
 const test = suite('snapshot transfer');
 const A = 'a' as BrokerId;

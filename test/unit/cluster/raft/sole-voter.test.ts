@@ -1,11 +1,11 @@
 // The writes that make a broker the only voter of a group, for each state in which the group's log and snapshot may be found.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { decodeConfiguration, encodeConfiguration } from '../../src/actors/raft/configuration-codec.ts';
-import { type Risk, type StoredGroup, soleVoter } from '../../src/actors/raft/sole-voter.ts';
-import type { RecoveredGroup } from '../../src/actors/stores/log-store.ts';
-import { type BrokerId, shardGroup } from '../../src/core/ids.ts';
-import type { Configuration } from '../../src/machines/raft/membership.ts';
+import { decodeConfiguration, encodeConfiguration } from '../../../../src/actors/cluster/raft/configuration-codec.ts';
+import { type Risk, type StoredGroup, soleVoter } from '../../../../src/actors/cluster/raft/sole-voter.ts';
+import type { RecoveredGroup } from '../../../../src/actors/base/stores/log/log-store.ts';
+import { type BrokerId, shardGroup } from '../../../../src/core/base/ids.ts';
+import type { Configuration } from '../../../../src/machines/raft/membership.ts';
 
 const test = suite('sole voter');
 

@@ -1,9 +1,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { handOverWhenStalling } from '../../src/actors/broker/stalling-leader.ts';
-import type { RaftGroup } from '../../src/actors/raft/raft-group.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { handOverWhenStalling } from '../../../../src/actors/broker/stalling-leader.ts';
+import type { RaftGroup } from '../../../../src/actors/cluster/raft/raft-group.ts';
+import type { BrokerId } from '../../../../src/core/base/ids.ts';
+import { createVirtualClock } from '../../../../src/streams/time/virtual-clock.ts';
 
 test('if no broker takes over, a stalling leader tries each, and then rests so that it can send its alerts', () => {
   const clock = createVirtualClock({ startMs: 0 });

@@ -1,11 +1,11 @@
 // The chart of a host's state. The heartbeat interval is one second, so seconds of silence are also intervals.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import type { HostState } from '../../src/core/frame.ts';
-import { type HostSessionEffect, hostSessionMachine, type LostTime } from '../../src/machines/host-session.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { runMachine } from '../../src/streams/run-machine.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import type { HostState } from '../../../../src/core/data/model/frame.ts';
+import { type HostSessionEffect, hostSessionMachine, type LostTime } from '../../../../src/machines/host-session.ts';
+import { createInspector } from '../../../../src/streams/charts/inspector.ts';
+import { runMachine } from '../../../../src/streams/charts/run-machine.ts';
+import { createVirtualClock } from '../../../../src/streams/time/virtual-clock.ts';
 
 const INTERVAL = 1_000;
 /** After this time without rows a host is stale. */

@@ -1,9 +1,9 @@
 // Leadership of shards moves away from a busy broker. The moves come to an end, and never raise the highest load.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import type { BrokerId, ShardId } from '../../src/core/ids.ts';
-import { type LedShard, mayReturnLeadership, nextRebalance } from '../../src/machines/lead-balance.ts';
-import { fc } from '../support/fast-check.ts';
+import type { BrokerId, ShardId } from '../../../../src/core/base/ids.ts';
+import { type LedShard, mayReturnLeadership, nextRebalance } from '../../../../src/machines/lead-balance.ts';
+import { fc } from '../../../support/fast-check.ts';
 
 interface Placed {
   readonly load: number;

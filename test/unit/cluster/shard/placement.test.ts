@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { BrokerId, HostId } from '../../src/core/ids.ts';
-import { computeLayout, shardOf } from '../../src/core/placement.ts';
-import { fc } from '../support/fast-check.ts';
+import type { BrokerId, HostId } from '../../../../src/core/base/ids.ts';
+import { computeLayout, shardOf } from '../../../../src/core/data/cluster/placement.ts';
+import { fc } from '../../../support/fast-check.ts';
 
 const test = suite('placement');
 const names = (count: number) => Array.from({ length: count }, (_, at) => `broker-${at + 1}` as BrokerId);

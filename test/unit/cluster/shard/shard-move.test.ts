@@ -1,10 +1,10 @@
 // A shard moves to the brokers that the layout names: a table of single steps, and all steps together on a model of the group.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { afterJoint, changeTo, type Configuration, isJoint, promoted } from '../../src/machines/raft/membership.ts';
-import { nextShardStep, type ShardSituation, type ShardStep } from '../../src/machines/shard-move.ts';
-import { fc } from '../support/fast-check.ts';
+import type { BrokerId } from '../../../../src/core/base/ids.ts';
+import { afterJoint, changeTo, type Configuration, isJoint, promoted } from '../../../../src/machines/raft/membership.ts';
+import { nextShardStep, type ShardSituation, type ShardStep } from '../../../../src/machines/shard-move.ts';
+import { fc } from '../../../support/fast-check.ts';
 
 const ids = (names: string) => Array.from(names) as BrokerId[];
 

@@ -1,15 +1,15 @@
 // Moving the shards that a broker leads: one step at a time for each shard, and limits for transfers of data and of leadership.
 import { strict as assert } from 'node:assert';
 import { suite } from 'uvu';
-import { createShardMover } from '../../src/actors/shard/placement/shard-mover.ts';
-import type { RaftGroup } from '../../src/actors/raft/raft-group.ts';
-import type { Shard } from '../../src/actors/shard/shard.ts';
-import type { BrokerId, LogIndex, ShardId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import type { Outcome } from '../../src/core/outcome.ts';
-import { foundedBy, inForce, type MembershipTarget } from '../../src/machines/raft/membership.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { createFakeReplica, FakeLog, type FakeReplica } from '../support/fake-shard.ts';
+import { createShardMover } from '../../../../src/actors/cluster/shard/placement/shard-mover.ts';
+import type { RaftGroup } from '../../../../src/actors/cluster/raft/raft-group.ts';
+import type { Shard } from '../../../../src/actors/cluster/shard/shard.ts';
+import type { BrokerId, LogIndex, ShardId } from '../../../../src/core/base/ids.ts';
+import { limits } from '../../../../src/core/base/limits.ts';
+import type { Outcome } from '../../../../src/core/data/cluster/outcome.ts';
+import { foundedBy, inForce, type MembershipTarget } from '../../../../src/machines/raft/membership.ts';
+import { createVirtualClock } from '../../../../src/streams/time/virtual-clock.ts';
+import { createFakeReplica, FakeLog, type FakeReplica } from '../../../support/fake-shard.ts';
 
 const test = suite('shard mover');
 const [a, b, c, d] = ['a', 'b', 'c', 'd'] as [BrokerId, BrokerId, BrokerId, BrokerId];

@@ -1,13 +1,13 @@
 // Reading a shard's entries from a position, from the log and then live.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import type { Gap, ReadFrom } from '../../src/actors/shard/shard-reader.ts';
-import { createShardReaders } from '../../src/actors/shard/shard-readers.ts';
-import type { BrokerId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { createFakeReplica, FakeLog, series } from '../support/fake-shard.ts';
-import { hostRows } from '../support/rows.ts';
+import type { Gap, ReadFrom } from '../../../../src/actors/cluster/shard/shard-reader.ts';
+import { createShardReaders } from '../../../../src/actors/cluster/shard/shard-readers.ts';
+import type { BrokerId } from '../../../../src/core/base/ids.ts';
+import { limits } from '../../../../src/core/base/limits.ts';
+import { createVirtualClock } from '../../../../src/streams/time/virtual-clock.ts';
+import { createFakeReplica, FakeLog, series } from '../../../support/fake-shard.ts';
+import { hostRows } from '../../../support/rows.ts';
 
 const { skewMs } = limits.subscriptions;
 

@@ -2,16 +2,16 @@
 import type { Arbitrary } from 'fast-check';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createHorizon } from '../../src/actors/raft/horizon.ts';
-import { createHotWindow } from '../../src/actors/shard/window/hot-window.ts';
-import { createWindowBudget } from '../../src/actors/shard/window/window-budget.ts';
-import { createShardDecoder, encodeShard, type ShardParts } from '../../src/actors/shard/shard-snapshot.ts';
-import { schemaOf } from '../../src/actors/shard/schemas.ts';
-import type { HostRows, SeriesDefinition } from '../../src/core/frame.ts';
-import type { HostId } from '../../src/core/ids.ts';
-import { hostRecord } from '../support/fake-shard.ts';
-import { hostRows } from '../support/rows.ts';
-import { fc } from '../support/fast-check.ts';
+import { createHorizon } from '../../../../src/actors/cluster/raft/horizon.ts';
+import { createHotWindow } from '../../../../src/actors/cluster/shard/window/hot-window.ts';
+import { createWindowBudget } from '../../../../src/actors/cluster/shard/window/window-budget.ts';
+import { createShardDecoder, encodeShard, type ShardParts } from '../../../../src/actors/cluster/shard/shard-snapshot.ts';
+import { schemaOf } from '../../../../src/actors/cluster/shard/schemas.ts';
+import type { HostRows, SeriesDefinition } from '../../../../src/core/data/model/frame.ts';
+import type { HostId } from '../../../../src/core/base/ids.ts';
+import { hostRecord } from '../../../support/fake-shard.ts';
+import { hostRows } from '../../../support/rows.ts';
+import { fc } from '../../../support/fast-check.ts';
 
 const test = suite('shard snapshot');
 const HOSTS = ['h1', 'h2'] as HostId[];

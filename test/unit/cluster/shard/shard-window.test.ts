@@ -1,14 +1,14 @@
 // The rows in memory, compared with a simple map; and the filter for new rows.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createHotWindow } from '../../src/actors/shard/window/hot-window.ts';
-import { createWindowBudget } from '../../src/actors/shard/window/window-budget.ts';
-import { createInflightRows, filterRows } from '../../src/actors/shard/row-filter.ts';
-import { schemaOf } from '../../src/actors/shard/schemas.ts';
-import type { SeriesDefinition } from '../../src/core/frame.ts';
-import type { HostId } from '../../src/core/ids.ts';
-import { hostRows, valuesOf } from '../support/rows.ts';
-import { fc } from '../support/fast-check.ts';
+import { createHotWindow } from '../../../../src/actors/cluster/shard/window/hot-window.ts';
+import { createWindowBudget } from '../../../../src/actors/cluster/shard/window/window-budget.ts';
+import { createInflightRows, filterRows } from '../../../../src/actors/cluster/shard/row-filter.ts';
+import { schemaOf } from '../../../../src/actors/cluster/shard/schemas.ts';
+import type { SeriesDefinition } from '../../../../src/core/data/model/frame.ts';
+import type { HostId } from '../../../../src/core/base/ids.ts';
+import { hostRows, valuesOf } from '../../../support/rows.ts';
+import { fc } from '../../../support/fast-check.ts';
 
 const test = suite('window');
 const HOST = 'h' as HostId;

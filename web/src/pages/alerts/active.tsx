@@ -1,8 +1,8 @@
 // The tab "Active". Messages link to it: `rule=NAME` shows only the alerts of a rule, and `alert=ID` leads to the page of one.
 import { createEffect, createMemo, createResource, For, Show } from 'solid-js';
 import { createStore } from 'solid-js/store';
-import { rankOf } from '../../../../src/core/alerts/severity.ts';
-import { cached } from '../../../../src/core/cached.ts';
+import { rankOf } from '../../../../src/core/base/severity.ts';
+import { cached } from '../../../../src/core/base/cached.ts';
 import { go, link, query } from '../../frame/address.ts';
 import { request } from '../../parts/api.ts';
 import { count, inOrder } from '../../parts/format.ts';

@@ -1,4 +1,4 @@
-import { linkMark } from '../../../../src/core/alerts/link-mark.ts';
+import { linkMark } from '../../../../src/core/alerts/messages/link-mark.ts';
 
 /** The path of an alert's page. */
 export const alertAddress = ({ id }: { readonly id: string }): string => `/alerts/${linkMark(id)}`;

@@ -1,4 +1,4 @@
-// The likely cause of an alert, as the brokers have decided it (src/core/alerts/cause.ts).
+// The likely cause of an alert, as the brokers have decided it (src/core/alerts/causes/cause.ts).
 import { timeOfDay } from '../../parts/format.ts';
 import type { Alert } from '../../store/alerts.ts';
 

@@ -1,5 +1,5 @@
 // The state of an alert as the pages name it, and the addresses that belong to it.
-import { linkMark } from '../../../../src/core/alerts/link-mark.ts';
+import { linkMark } from '../../../../src/core/alerts/messages/link-mark.ts';
 import { hostPath } from '../../frame/address.ts';
 import { labelsText } from '../../parts/form-dialog.tsx';
 import type { Alert } from '../../store/alerts.ts';

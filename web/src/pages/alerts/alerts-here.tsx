@@ -1,7 +1,7 @@
 // The firing alerts of a host, a check or the cluster, on its own page. The `link` of a webhook leads to these pages, and marks its alert.
 import { createMemo, For, Show } from 'solid-js';
-import { linkMark } from '../../../../src/core/alerts/link-mark.ts';
-import { rankOf } from '../../../../src/core/alerts/severity.ts';
+import { linkMark } from '../../../../src/core/alerts/messages/link-mark.ts';
+import { rankOf } from '../../../../src/core/base/severity.ts';
 import { link, query } from '../../frame/address.ts';
 import { count } from '../../parts/format.ts';
 import { type Alert, activeAlerts } from '../../store/alerts.ts';

@@ -1,5 +1,5 @@
 // The condition of a rule in words: `CPU above 90 % for 2 min`.
-import { exact, sizeText } from '../../../../src/core/rounding.ts';
+import { exact, sizeText } from '../../../../src/core/base/text/rounding.ts';
 import { labelsText } from '../../parts/form-dialog.tsx';
 import { spanText } from '../../parts/format.ts';
 import type { Rule } from '../../store/alerts.ts';

@@ -1,4 +1,4 @@
-// The straight line by which a rule with `ahead` predicts a value, as in src/core/alerts/trend.ts.
+// The straight line by which a rule with `ahead` predicts a value, as in src/core/alerts/judge/trend.ts.
 import type { SparkData } from '../../charts/sparkline.tsx';
 
 export type Forecast = NonNullable<SparkData['forecast']>;

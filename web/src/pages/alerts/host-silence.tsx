@@ -1,7 +1,7 @@
 // For the page of a host: until when it is silenced, and the buttons that begin and end a silence.
 import { createSignal, For, Show } from 'solid-js';
-import { findLabel, matchValues } from '../../../../src/core/labels.ts';
-import { compileGlob } from '../../../../src/core/names.ts';
+import { findLabel, matchValues } from '../../../../src/core/data/model/labels.ts';
+import { compileGlob } from '../../../../src/core/data/model/names.ts';
 import { link } from '../../frame/address.ts';
 import { messageOf, request } from '../../parts/api.ts';
 import { whenText } from '../../parts/format.ts';

@@ -1,5 +1,5 @@
 // The words that tell an alert from similar ones about the same subject.
-import type { Labels } from '../../../../src/core/labels.ts';
+import type { Labels } from '../../../../src/core/data/model/labels.ts';
 
 /** A reason is a phrase, which would make a list of names unreadable. So it appears only if nothing else differs. */
 export function ownLabels(labels: Labels, twins: readonly Labels[]): string[] {

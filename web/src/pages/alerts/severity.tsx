@@ -1,5 +1,5 @@
 // A severity has a shape, a word and a colour.
-import { type Urgency, urgencyOf } from '../../../../src/core/alerts/severity.ts';
+import { type Urgency, urgencyOf } from '../../../../src/core/base/severity.ts';
 import './alert-parts.css';
 
 /** An octagon, a diamond, a triangle and a ring. */

@@ -6,7 +6,7 @@ import { Field, FormDialog, labelsIn, labelsText, namesIn } from '../../parts/fo
 import { ManualLink } from '../../parts/manual-link.tsx';
 import { type Check, titleOf } from './checks-data.ts';
 import { createJobForm } from './job.tsx';
-import { completeUrl, nameFor, titleFor, withSuggestedTitle } from '../../../../src/core/checks/guess.ts';
+import { completeUrl, nameFor, titleFor, withSuggestedTitle } from '../../../../src/core/features/checks/guess.ts';
 
 /** It has a version if the check exists. */
 export type Draft = Partial<Check> & { readonly name: string };

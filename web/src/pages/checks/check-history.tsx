@@ -1,6 +1,6 @@
 // The outages of an opened check, and the runs of a job.
 import { createEffect, createMemo, createSignal, Index, type JSX, on, Show } from 'solid-js';
-import { lengthText, outagesNote, runsNote } from '../../../../src/core/checks/history-words.ts';
+import { lengthText, outagesNote, runsNote } from '../../../../src/core/features/checks/history-words.ts';
 import { messageOf, request } from '../../parts/api.ts';
 import { dayAndSecond, dayAndTime, longDuration } from '../../parts/format.ts';
 import { createPolled } from '../../parts/polled.ts';

@@ -1,6 +1,6 @@
 // One line of the list: the state of a check and its reason, its response time, its certificate and its availability.
 import { createMemo, Index, Show } from 'solid-js';
-import { fixed, uptimeText } from '../../../../src/core/rounding.ts';
+import { fixed, uptimeText } from '../../../../src/core/base/text/rounding.ts';
 import { count, dayAndTime, duration, shortDuration, spanText } from '../../parts/format.ts';
 import { browserNow } from '../../parts/now.ts';
 import { serverNow } from '../../stream/connection.ts';

@@ -15,7 +15,7 @@ import { CheckRow, groupOf, GROUPS } from './check-row.tsx';
 import { type Check, type ChecksData, createChecksData, titleOf } from './checks-data.ts';
 import { StatusPages } from './status-pages/status-pages.tsx';
 import './checks.css';
-import { completeUrl, nameFor, titleFor, withSuggestedTitle } from '../../../../src/core/checks/guess.ts';
+import { completeUrl, nameFor, titleFor, withSuggestedTitle } from '../../../../src/core/features/checks/guess.ts';
 
 const SHOWN = 50;
 /** With more checks, the page has a search. */

@@ -1,5 +1,5 @@
 // The parts of the page that are about a job: the command that it must run, and its fields in the dialog.
-import { INSTALLED_AUTHORITY, JOB_CURL } from '../../../../src/core/checks/job-command.ts';
+import { INSTALLED_AUTHORITY, JOB_CURL } from '../../../../src/core/features/checks/job-command.ts';
 import { Show } from 'solid-js';
 import { createStore } from 'solid-js/store';
 import { dashboardUrl } from '../../frame/address.ts';

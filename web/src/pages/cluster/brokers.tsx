@@ -1,5 +1,5 @@
 import { For, Show } from 'solid-js';
-import { fixed } from '../../../../src/core/rounding.ts';
+import { fixed } from '../../../../src/core/base/text/rounding.ts';
 import { hostPath, link } from '../../frame/address.ts';
 import type { Broker, ClusterData } from './cluster-data.ts';
 import { lacksHistory } from './missing-history.tsx';

@@ -4,7 +4,7 @@
 // 2. A value in the address counts even if it is no option, so a link never shows another host in silence. A saved value must be an option.
 // 3. After a choice, the variables that depend on it keep only values that are still options.
 import { type Accessor, batch, createEffect, createMemo, createSignal, on } from 'solid-js';
-import type { Variable } from '../../../../src/core/dashboards/model.ts';
+import type { Variable } from '../../../../src/core/features/saved-dashboards/model.ts';
 import {
   ALL,
   type Chosen,
@@ -12,7 +12,7 @@ import {
   fillVariables,
   type Values,
   variablesIn,
-} from '../../../../src/core/dashboards/variables.ts';
+} from '../../../../src/core/features/saved-dashboards/variables.ts';
 import type { TimeView } from '../../charts/time-view.ts';
 import { queryAll, setQuery } from '../../frame/address.ts';
 import type { ChosenHosts } from './chosen-hosts.tsx';

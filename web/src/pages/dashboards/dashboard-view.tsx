@@ -1,7 +1,7 @@
 // One dashboard. Its panels share the hosts, the variables, the range, the cursor and the zoom. With `?edit=1`, they can be changed.
 import { Show } from 'solid-js';
 import './dashboards.css';
-import type { Panel } from '../../../../src/core/dashboards/model.ts';
+import type { Panel } from '../../../../src/core/features/saved-dashboards/model.ts';
 import { createPageView, TimeControls } from '../../charts/time-controls.tsx';
 import { WINDOWS } from '../../charts/windows.ts';
 import { WhatChanged } from '../../explain/what-changed.tsx';

@@ -1,7 +1,7 @@
 // Reads the dashboards in a file that a user has dropped: ours in YAML or JSON, or Grafana's, which a broker translates.
-import { isOfGrafana } from '../../../../src/core/dashboards/grafana/json.ts';
-import { isObject } from '../../../../src/core/is-object.ts';
-import { jsonCommentAt } from '../../../../src/core/json-comments.ts';
+import { isOfGrafana } from '../../../../src/core/features/saved-dashboards/grafana/json.ts';
+import { isObject } from '../../../../src/core/base/is-object.ts';
+import { jsonCommentAt } from '../../../../src/core/base/text/json-comments.ts';
 import { type Json, messageOf, request } from '../../parts/api.ts';
 
 /** Far above the largest public dashboards, and low enough that a wrong file does not stop the page. */

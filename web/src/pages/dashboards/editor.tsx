@@ -1,6 +1,6 @@
 // Edit: the buttons that change a dashboard, its panels and its variables. Each change is saved at once, and keeps all other fields.
 import { type Accessor, createMemo, createSignal, For, type JSX, Show } from 'solid-js';
-import type { Panel, Variable } from '../../../../src/core/dashboards/model.ts';
+import type { Panel, Variable } from '../../../../src/core/features/saved-dashboards/model.ts';
 import type { TimeView } from '../../charts/time-view.ts';
 import { go, link, path, query, setQuery } from '../../frame/address.ts';
 import { whenOf } from '../../panels/explore-link.tsx';

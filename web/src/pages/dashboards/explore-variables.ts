@@ -1,7 +1,7 @@
 // The variables of the dashboard whose panel Explore edits, so that its queries keep them: `/explore?q=up{job="$job"}&dashboard=NAME`.
 import { createSignal } from 'solid-js';
-import type { Variable } from '../../../../src/core/dashboards/model.ts';
-import { fillVariables } from '../../../../src/core/dashboards/variables.ts';
+import type { Variable } from '../../../../src/core/features/saved-dashboards/model.ts';
+import { fillVariables } from '../../../../src/core/features/saved-dashboards/variables.ts';
 import type { TimeView } from '../../charts/time-view.ts';
 import { query } from '../../frame/address.ts';
 import { usesHosts } from '../../panels/hosts-variable.ts';

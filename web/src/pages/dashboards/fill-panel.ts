@@ -1,6 +1,6 @@
 // Puts the values of variables into a panel, and takes the changes of Explore back into it.
-import { isOverTime, type Panel, type Query, queryIdAt } from '../../../../src/core/dashboards/model.ts';
-import { fillVariables, type Values } from '../../../../src/core/dashboards/variables.ts';
+import { isOverTime, type Panel, type Query, queryIdAt } from '../../../../src/core/features/saved-dashboards/model.ts';
+import { fillVariables, type Values } from '../../../../src/core/features/saved-dashboards/variables.ts';
 
 /** The fields, at any depth, that are shown to people or compared with what is shown. */
 const TEXTS = new Set(['title', 'description', 'text', 'name', 'displayName', 'prefix', 'suffix', 'window', 'shift']);

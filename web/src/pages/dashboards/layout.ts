@@ -1,5 +1,5 @@
 // Where the panels of a dashboard stand, and how Edit moves them. Each row has a grid of its own, so `y` only orders the panels of a row.
-import type { Panel } from '../../../../src/core/dashboards/model.ts';
+import type { Panel } from '../../../../src/core/features/saved-dashboards/model.ts';
 
 export type Place = NonNullable<Panel['place']>;
 export type Size = Pick<Place, 'width' | 'height'>;

@@ -1,6 +1,6 @@
 // Changes a panel's title, kind, size, unit and thresholds, or a row's title.
 import { createSignal, Index, Show } from 'solid-js';
-import type { Panel } from '../../../../src/core/dashboards/model.ts';
+import type { Panel } from '../../../../src/core/features/saved-dashboards/model.ts';
 import { link } from '../../frame/address.ts';
 import { reducerText } from '../../panels/legend-figures.ts';
 import { type Tone, toneOf } from '../../panels/look.ts';

@@ -1,7 +1,7 @@
 // The rows and panels of a dashboard, with the copies of those that repeat. The address names the rows that a viewer has opened or folded.
 import { type Accessor, createMemo, createSignal, For, type JSX, onMount, Show } from 'solid-js';
-import type { Panel as SavedPanel } from '../../../../src/core/dashboards/model.ts';
-import { chosenOf, fillVariables, type Values } from '../../../../src/core/dashboards/variables.ts';
+import type { Panel as SavedPanel } from '../../../../src/core/features/saved-dashboards/model.ts';
+import { chosenOf, fillVariables, type Values } from '../../../../src/core/features/saved-dashboards/variables.ts';
 import { PageHosts } from '../../annotations/chart-hosts.ts';
 import { watchVisible } from '../../charts/on-screen.ts';
 import type { TimeView } from '../../charts/time-view.ts';

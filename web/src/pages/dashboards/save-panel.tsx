@@ -2,7 +2,7 @@
 //
 //   /explore?q=…&dashboard=NAME&panel=2&version=17&title=…
 import { createSignal, For, Show } from 'solid-js';
-import type { Panel } from '../../../../src/core/dashboards/model.ts';
+import type { Panel } from '../../../../src/core/features/saved-dashboards/model.ts';
 import type { TimeView } from '../../charts/time-view.ts';
 import { go, query } from '../../frame/address.ts';
 import { usesHosts, withHostsVariable } from '../../panels/hosts-variable.ts';

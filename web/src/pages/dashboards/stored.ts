@@ -1,6 +1,6 @@
 // Keeps a dashboard, or the list of them, up to date with the changes of others and of this page.
 import { createSignal } from 'solid-js';
-import type { Dashboard as Content } from '../../../../src/core/dashboards/model.ts';
+import type { Dashboard as Content } from '../../../../src/core/features/saved-dashboards/model.ts';
 import { ApiError, isTransient, type Json, messageOf, request } from '../../parts/api.ts';
 import { createLoader } from '../../parts/loader.ts';
 import { poll } from '../../parts/poll.ts';

@@ -1,6 +1,6 @@
 // The fields in which viewers choose the values of variables.
 import { createMemo, createSignal, createUniqueId, For, onMount, Show } from 'solid-js';
-import { ALL } from '../../../../src/core/dashboards/variables.ts';
+import { ALL } from '../../../../src/core/features/saved-dashboards/variables.ts';
 import '../../parts/metric-chooser.css';
 import './variable-bar.css';
 import type { ChosenVariables, VariableState } from './chosen-variables.ts';

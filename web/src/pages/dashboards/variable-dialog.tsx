@@ -1,7 +1,7 @@
 // Adds a variable to a dashboard, or changes one.
 import { createSignal, Show } from 'solid-js';
-import type { Variable } from '../../../../src/core/dashboards/model.ts';
-import { listText, type Option, readList } from '../../../../src/core/dashboards/variable-syntax.ts';
+import type { Variable } from '../../../../src/core/features/saved-dashboards/model.ts';
+import { listText, type Option, readList } from '../../../../src/core/features/saved-dashboards/variable-syntax.ts';
 import { Field, FormDialog } from '../../parts/form-dialog.tsx';
 import { Check, Choice } from './fields.tsx';
 import { changed } from './fill-panel.ts';

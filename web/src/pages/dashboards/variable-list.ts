@@ -1,9 +1,9 @@
 // Asks the brokers for the options of a variable, and keeps them up to date with its query and the time range.
 import { type Accessor, createEffect, createMemo, createSignal, onCleanup, untrack } from 'solid-js';
-import type { Variable } from '../../../../src/core/dashboards/model.ts';
-import { compilePattern } from '../../../../src/core/dashboards/patterns.ts';
-import { type Question, questionOf } from '../../../../src/core/dashboards/variable-syntax.ts';
-import { fillMacros } from '../../../../src/core/dashboards/variables.ts';
+import type { Variable } from '../../../../src/core/features/saved-dashboards/model.ts';
+import { compilePattern } from '../../../../src/core/features/saved-dashboards/patterns.ts';
+import { type Question, questionOf } from '../../../../src/core/features/saved-dashboards/variable-syntax.ts';
+import { fillMacros } from '../../../../src/core/features/saved-dashboards/variables.ts';
 import type { Range, TimeView } from '../../charts/time-view.ts';
 import { isTransient, messageOf, request } from '../../parts/api.ts';
 import { type Option, optionsOf, seriesText } from './variable-options.ts';

@@ -1,8 +1,8 @@
 // The options of a variable, and which of them are chosen. The rules are Grafana's, so that its dashboards and links show the same.
-import type { Variable } from '../../../../src/core/dashboards/model.ts';
-import { compilePattern, type Pattern, readPattern } from '../../../../src/core/dashboards/patterns.ts';
-import type { Option } from '../../../../src/core/dashboards/variable-syntax.ts';
-import { ALL, variablesIn } from '../../../../src/core/dashboards/variables.ts';
+import type { Variable } from '../../../../src/core/features/saved-dashboards/model.ts';
+import { compilePattern, type Pattern, readPattern } from '../../../../src/core/features/saved-dashboards/patterns.ts';
+import type { Option } from '../../../../src/core/features/saved-dashboards/variable-syntax.ts';
+import { ALL, variablesIn } from '../../../../src/core/features/saved-dashboards/variables.ts';
 
 export type { Option };
 

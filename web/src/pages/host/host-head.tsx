@@ -1,6 +1,6 @@
 // The top of a host's page, which all tabs share: name, state, silences, facts and alerts.
 import { Index, Show } from 'solid-js';
-import { labelsOfHost } from '../../../../src/core/labels.ts';
+import { labelsOfHost } from '../../../../src/core/data/model/labels.ts';
 import { HostChanges } from '../../explain/alert-changes.tsx';
 import { go, hostPath, link } from '../../frame/address.ts';
 import { DeleteHost } from '../../parts/delete-host.tsx';

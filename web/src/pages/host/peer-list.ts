@@ -1,12 +1,12 @@
 // Whom the programs of a host talk to, from the series of `agent --connections`.
-import { placeName, PROGRAM_NAME } from '../../../../src/core/programs/program.ts';
+import { placeName, PROGRAM_NAME } from '../../../../src/core/data/model/program.ts';
 import {
   PEER_ADDRESS,
   PEER_CONNECTIONS,
   PEER_PORT,
   USER_NAME,
   WAIT_REASON,
-} from '../../../../src/core/waits/series.ts';
+} from '../../../../src/core/host/waits/series.ts';
 import type { Host } from '../../store/host.ts';
 import type { LastValue } from './past.ts';
 

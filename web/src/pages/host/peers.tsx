@@ -1,6 +1,6 @@
 // The list of whom a host talks to, at the end of the visible range.
 import { createMemo, createSignal, Index, Show } from 'solid-js';
-import { PEER_CONNECTIONS, PEER_WAITING } from '../../../../src/core/waits/series.ts';
+import { PEER_CONNECTIONS, PEER_WAITING } from '../../../../src/core/host/waits/series.ts';
 import type { TimeView } from '../../charts/time-view.ts';
 import { hostPath, link } from '../../frame/address.ts';
 import { request } from '../../parts/api.ts';

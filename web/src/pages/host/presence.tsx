@@ -1,6 +1,6 @@
 // A strip for the last day: the gaps without rows, and the share of the day with rows. A click on a gap shows that time in the charts.
 import { createMemo, createSignal, Index, onCleanup, onMount, Show } from 'solid-js';
-import { uptimeText } from '../../../../src/core/rounding.ts';
+import { uptimeText } from '../../../../src/core/base/text/rounding.ts';
 import type { Range } from '../../charts/time-view.ts';
 import { dayAndTime } from '../../parts/format.ts';
 import { browserNow } from '../../parts/now.ts';

@@ -1,5 +1,5 @@
 // The tabs of a host's page: which of them a host has, which have a problem, and which one an address opens.
-import { linkMark } from '../../../../src/core/alerts/link-mark.ts';
+import { linkMark } from '../../../../src/core/alerts/messages/link-mark.ts';
 import { hostPath, query } from '../../frame/address.ts';
 import { type Alert, activeAlerts, firing, isUrgent, pastAlerts } from '../../store/alerts.ts';
 import { PROGRAM_METRICS } from '../../store/programs.ts';

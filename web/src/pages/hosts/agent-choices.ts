@@ -1,6 +1,6 @@
 // The boxes of "Add a host", and the flags that they stand for.
-import { isLabelName } from '../../../../src/core/names.ts';
-import { shellWord } from '../../../../src/core/services/shell.ts';
+import { isLabelName } from '../../../../src/core/data/model/names.ts';
+import { shellWord } from '../../../../src/core/host/services/shell.ts';
 
 /** `on` has the flags of a ticked box, and `off` those of an empty one. A box with `off` is ticked at first. */
 export const BOXES: readonly Box[] = [

@@ -1,4 +1,4 @@
-import { percentFigure } from '../../../../src/core/rounding.ts';
+import { percentFigure } from '../../../../src/core/base/text/rounding.ts';
 import { Sparkline } from '../../charts/sparkline.tsx';
 import { link } from '../../frame/address.ts';
 import { bytesPerSecond, percent } from '../../parts/format.ts';

@@ -1,6 +1,6 @@
 // The sources of samples that are no machines. They have no figures in common, so the table has only their labels and states.
 import { For, Show } from 'solid-js';
-import { labelsOfHost, splitValues } from '../../../../src/core/labels.ts';
+import { labelsOfHost, splitValues } from '../../../../src/core/data/model/labels.ts';
 import { link } from '../../frame/address.ts';
 import { count } from '../../parts/format.ts';
 import { StateMark } from '../../parts/host-state.tsx';

@@ -1,6 +1,6 @@
 // The statecharts of the running cluster. The processes are asked only while the page is open.
 import { batch, createSignal } from 'solid-js';
-import { isSilent, type Past, withSilence } from '../../../../src/core/machine-past.ts';
+import { isSilent, type Past, withSilence } from '../../../../src/core/data/cluster/machine-past.ts';
 import { messageOf, request } from '../../parts/api.ts';
 import { browserNow } from '../../parts/now.ts';
 import { poll } from '../../parts/poll.ts';

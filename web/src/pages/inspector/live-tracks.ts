@@ -6,7 +6,7 @@ import {
   type Past,
   withAnswer,
   withSilence,
-} from '../../../../src/core/machine-past.ts';
+} from '../../../../src/core/data/cluster/machine-past.ts';
 import type { Json } from '../../parts/api.ts';
 import { withReplacements } from './replaced.ts';
 import type { Fault } from './source.ts';

@@ -1,5 +1,5 @@
 // The history of one machine: from the live cluster, a recording or the lab.
-import { UNKNOWN } from '../../../../src/core/machine-past.ts';
+import { UNKNOWN } from '../../../../src/core/data/cluster/machine-past.ts';
 import type { Json } from '../../parts/api.ts';
 
 export { UNKNOWN };

@@ -1,6 +1,6 @@
 // The lines that the page shows: the answer to the search in the address, and while following, the lines since then.
 import { createEffect, createSignal, onCleanup } from 'solid-js';
-import { logSearch } from '../../../../src/core/limits/log-search.ts';
+import { logSearch } from '../../../../src/core/base/limits/log-search.ts';
 import { type Json, messageOf, request } from '../../parts/api.ts';
 import { poll } from '../../parts/poll.ts';
 

@@ -1,6 +1,6 @@
 // The lines, oldest first. The list stays at its end while new lines arrive, unless somebody has scrolled up.
 import { createEffect, For, type JSX, on, Show } from 'solid-js';
-import { ERR, PRIORITIES, WARNING } from '../../../../src/core/log-search/priorities.ts';
+import { ERR, PRIORITIES, WARNING } from '../../../../src/core/host/log-search/priorities.ts';
 import { setQuery } from '../../frame/address.ts';
 import { day, dayAndSecond, timeOfDay } from '../../parts/format.ts';
 import type { Line } from './found-lines.ts';

@@ -1,6 +1,6 @@
 // The page "Logs". The address has the search, with the parameters of GET /api/v1/logs.
 import { createMemo, createSignal, For, Match, Show, Switch } from 'solid-js';
-import { PRIORITIES } from '../../../../src/core/log-search/priorities.ts';
+import { PRIORITIES } from '../../../../src/core/host/log-search/priorities.ts';
 import { query, setQuery } from '../../frame/address.ts';
 import { count, dayAndSecond } from '../../parts/format.ts';
 import { Segmented } from '../../parts/segmented.tsx';

@@ -1,6 +1,6 @@
 // The verdict, and below it the other alerts by name. Each name leads to the page of its alert.
 import { createMemo, For, Show } from 'solid-js';
-import { cached } from '../../../../src/core/cached.ts';
+import { cached } from '../../../../src/core/base/cached.ts';
 import { link } from '../../frame/address.ts';
 import { count, duration, inOrder, whenText } from '../../parts/format.ts';
 import { browserNow } from '../../parts/now.ts';

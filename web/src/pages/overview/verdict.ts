@@ -1,6 +1,6 @@
 // The sentence at the top of the first page. It is green only if every answer is fresh and complete, nothing is wrong, all that was found is
 // watched or dismissed, and somebody would be told.
-import { rankOf, urgencyOf } from '../../../../src/core/alerts/severity.ts';
+import { rankOf, urgencyOf } from '../../../../src/core/base/severity.ts';
 import type { Json } from '../../parts/api.ts';
 import { count, duration, whenText } from '../../parts/format.ts';
 import { isSetAside, SERVICES_PATH, type Thing, type Tone } from './watched.ts';

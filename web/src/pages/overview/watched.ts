@@ -1,5 +1,5 @@
 // Counts what is watched, by kind, and names what is not well. It goes by states and not only by alerts, because a rule may be off.
-import type { Covered } from '../../../../src/core/services/coverage.ts';
+import type { Covered } from '../../../../src/core/host/services/coverage.ts';
 import type { Json } from '../../parts/api.ts';
 import { type Host, hostName } from '../../store/host.ts';
 

@@ -1,6 +1,6 @@
 // The services of all hosts, with their dismissals and alerts.
 import { createMemo } from 'solid-js';
-import { type Covered, coverageOf } from '../../../../src/core/services/coverage.ts';
+import { type Covered, coverageOf } from '../../../../src/core/host/services/coverage.ts';
 import { request } from '../../parts/api.ts';
 import { createPolled } from '../../parts/polled.ts';
 import { activeAlerts } from '../../store/alerts.ts';

@@ -1,6 +1,6 @@
 // The button that makes an agent forget a service that was removed on purpose.
 import { createSignal, Show } from 'solid-js';
-import type { ServiceId } from '../../../../src/core/services/coverage.ts';
+import type { ServiceId } from '../../../../src/core/host/services/coverage.ts';
 import { request } from '../../parts/api.ts';
 import { FormDialog } from '../../parts/form-dialog.tsx';
 import { hostName } from '../../store/host.ts';

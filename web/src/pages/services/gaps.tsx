@@ -6,7 +6,7 @@ import {
   gapsOf,
   namesOfServices,
   WATCH_WORDS,
-} from '../../../../src/core/services/coverage.ts';
+} from '../../../../src/core/host/services/coverage.ts';
 import { link } from '../../frame/address.ts';
 import { messageOf } from '../../parts/api.ts';
 import { CopyCommand } from '../../parts/copy-command.tsx';

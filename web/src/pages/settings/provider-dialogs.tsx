@@ -1,6 +1,6 @@
 // The dialogs that edit the two ways of single sign-on.
 import { createSignal, For } from 'solid-js';
-import { parseRole, PERSON_ROLES, type Roles, rolesIn } from '../../../../src/core/sign-on/roles.ts';
+import { parseRole, PERSON_ROLES, type Roles, rolesIn } from '../../../../src/core/features/sign-on/roles.ts';
 import { type Json, request } from '../../parts/api.ts';
 import { Field, FormDialog, namesIn } from '../../parts/form-dialog.tsx';
 

@@ -1,7 +1,7 @@
 // The targets of agents, with a card for each job. Failing jobs and targets come first, and long lists show only their beginning.
 import { createMemo, createSignal, For, Match, Show, Switch } from 'solid-js';
-import { cached } from '../../../../src/core/cached.ts';
-import { coverageOf, namesOfServices } from '../../../../src/core/services/coverage.ts';
+import { cached } from '../../../../src/core/base/cached.ts';
+import { coverageOf, namesOfServices } from '../../../../src/core/host/services/coverage.ts';
 import { link, query, setQuery } from '../../frame/address.ts';
 import { count, inOrder } from '../../parts/format.ts';
 import { createFleet } from '../../store/fleet.ts';

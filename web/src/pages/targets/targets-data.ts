@@ -1,6 +1,6 @@
 // The targets that agents scrape or drop, by job.
 import { createSignal } from 'solid-js';
-import { cached } from '../../../../src/core/cached.ts';
+import { cached } from '../../../../src/core/base/cached.ts';
 import { type Json, messageOf, request } from '../../parts/api.ts';
 import { timeOfDay } from '../../parts/format.ts';
 import { createLoader } from '../../parts/loader.ts';

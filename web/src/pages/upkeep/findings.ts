@@ -1,5 +1,5 @@
 // The lines of the page "Upkeep". Only what somebody must act on is amber or red.
-import { cached } from '../../../../src/core/cached.ts';
+import { cached } from '../../../../src/core/base/cached.ts';
 import type { Json } from '../../parts/api.ts';
 import { bytes, count, dayAndTime, duration, inOrder, longDuration, wholeDuration } from '../../parts/format.ts';
 import { hostName } from '../../store/host.ts';

@@ -1,11 +1,11 @@
 // Implements --certificates. It asks the listeners, because a renewed file is not always the one that is served.
 //
 // Invariant: the agent connects only to listeners of this host and its containers, and only where it has a reason to expect TLS.
-import { cached } from '../../../core/cached.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { CONTAINER_NAME } from '../../../core/programs/program.ts';
-import { IN_CONTAINER } from '../../../core/waits/series.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { CONTAINER_NAME } from '../../../../core/data/model/program.ts';
+import { IN_CONTAINER } from '../../../../core/host/waits/series.ts';
 import type { Network, NetworkWatcher } from '../connections/networks.ts';
 import { ANY_BOOT, type CounterFile } from '../host/counter-file.ts';
 import { type Figure, notableSeries } from '../notable-series.ts';

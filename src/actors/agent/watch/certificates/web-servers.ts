@@ -3,10 +3,10 @@
 // The patterns are loose. A name is only a guess until a certificate that is served for it has that name, too.
 import { statSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { compileGlob } from '../../../core/names.ts';
-import { CONTAINER_NAME, PROGRAM_NAME } from '../../../core/programs/program.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { compileGlob } from '../../../../core/data/model/names.ts';
+import { CONTAINER_NAME, PROGRAM_NAME } from '../../../../core/data/model/program.ts';
 import type { Network } from '../connections/networks.ts';
 import { namesIn, readText } from '../host/files.ts';
 import type { Running } from '../programs/watch-limits.ts';

@@ -5,19 +5,19 @@
 // Invariants
 //   1. A finder saves what it has seen only after its changes are saved. A change that is found twice has the same key, and is stored once.
 //   2. The first look of a new agent finds nothing, because it has nothing to compare with.
-import type { HostChange } from '../../../core/annotations/host-change.ts';
-import { describeError, VedetteError } from '../../../core/errors.ts';
-import type { HostId } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { backoffDelay } from '../../../streams/backoff.ts';
-import type { Clock } from '../../../streams/clock.ts';
-import { unlessBusy } from '../../../streams/poll.ts';
-import type { Random } from '../../../streams/random.ts';
-import { repeat } from '../../../streams/repeat.ts';
-import type { MonitorClient } from '../../api/monitor-client.ts';
-import { type AnyBrokerPorts, createAnyBroker } from '../any-broker.ts';
+import type { HostChange } from '../../../../core/features/annotations/host-change.ts';
+import { describeError, VedetteError } from '../../../../core/base/errors.ts';
+import type { HostId } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { backoffDelay } from '../../../../streams/time/backoff.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
+import { unlessBusy } from '../../../../streams/time/poll.ts';
+import type { Random } from '../../../../streams/random.ts';
+import { repeat } from '../../../../streams/time/repeat.ts';
+import type { MonitorClient } from '../../../base/api/monitor-client.ts';
+import { type AnyBrokerPorts, createAnyBroker } from '../../link/any-broker.ts';
 import type { CounterFile } from '../host/counter-file.ts';
-import { createProblemLog } from '../problem-log.ts';
+import { createProblemLog } from '../../../../streams/problem-log.ts';
 import { type FinderPorts, type Look, openMemory } from './finder.ts';
 import { findBoots } from './find-boots.ts';
 import { findImages, type ListImages } from './find-images.ts';

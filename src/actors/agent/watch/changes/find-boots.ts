@@ -1,5 +1,5 @@
 // Finds out whether the host has booted since the agent last ran.
-import { parseUptime } from '../../../core/linux-proc.ts';
+import { parseUptime } from '../../../../core/data/linux/linux-proc.ts';
 import { readText } from '../host/files.ts';
 import { bootIdOf, type FinderPorts, firstStartOf, openMemory } from './finder.ts';
 

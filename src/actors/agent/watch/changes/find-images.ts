@@ -1,7 +1,7 @@
 // Finds the containers that were made anew from another image. The id of the image counts, because a tag such as `latest` stays.
-import { type Container, lastingName } from '../../../core/containers/container.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
+import { type Container, lastingName } from '../../../../core/host/containers/container.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
 import { type FinderPorts, type Look, openMemory } from './finder.ts';
 
 type Imaged = Pick<Container, 'id' | 'name' | 'image' | 'imageId' | 'createdMs' | 'use'>;

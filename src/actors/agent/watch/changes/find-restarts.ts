@@ -1,9 +1,9 @@
 // Finds the services of systemd that have restarted, or were stopped. The runs of jobs are no restarts, and a loop gets only a few annotations.
-import type { ChangedThing } from '../../../core/annotations/host-change.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { lastingUnit } from '../../../core/programs/units.ts';
-import { parseUnitStates, PROPERTIES } from '../../../core/systemd/unit-state.ts';
+import type { ChangedThing } from '../../../../core/features/annotations/host-change.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { lastingUnit } from '../../../../core/host/programs/units.ts';
+import { parseUnitStates, PROPERTIES } from '../../../../core/host/systemd/unit-state.ts';
 import { lastChangeOfRuns, runningServices, runOf, startOfRun } from '../units/runs.ts';
 import type { Systemctl } from '../units/watch-units.ts';
 import { bootIdOf, type FinderPorts, type Look, openMemory } from './finder.ts';

@@ -1,8 +1,8 @@
 // What the finders of changes share.
 import { existsSync, lstatSync } from 'node:fs';
-import type { HostChange } from '../../../core/annotations/host-change.ts';
-import type { Millis } from '../../../core/ids.ts';
-import type { Clock } from '../../../streams/clock.ts';
+import type { HostChange } from '../../../../core/features/annotations/host-change.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
 import type { CounterFile } from '../host/counter-file.ts';
 import { readWord } from '../host/files.ts';
 

@@ -5,19 +5,19 @@
 //
 // Without the brokers, the agent goes on with the checks that it has. Their samples wait in a queue of their own, and are no votes.
 import SnappyJS from 'snappyjs';
-import { createCheckSamples } from '../../core/checks/samples.ts';
-import { describeError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { vedette } from '../../core/proto.ts';
-import type { Timer } from '../../streams/clock.ts';
-import { repeat } from '../../streams/repeat.ts';
-import type { AgentScraper } from '../agent/agent.ts';
-import { type AnyBrokerPorts, createAnyBroker } from '../agent/any-broker.ts';
-import { type Loss, REPORTED_MS } from '../agent/losses.ts';
-import { createProblemLog } from '../agent/problem-log.ts';
-import { type ScrapeSenderPorts, startScrapeSender } from '../agent/scrape/scrape-sender.ts';
-import type { MonitorClient } from '../api/monitor-client.ts';
+import { createCheckSamples } from '../../../../core/features/checks/samples.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { vedette } from '../../../../core/data/proto/proto.ts';
+import type { Timer } from '../../../../streams/time/clock.ts';
+import { repeat } from '../../../../streams/time/repeat.ts';
+import type { AgentScraper } from '../../agent.ts';
+import { type AnyBrokerPorts, createAnyBroker } from '../../link/any-broker.ts';
+import { type Loss, REPORTED_MS } from '../../losses.ts';
+import { createProblemLog } from '../../../../streams/problem-log.ts';
+import { type ScrapeSenderPorts, startScrapeSender } from '../scrape/scrape-sender.ts';
+import type { MonitorClient } from '../../../base/api/monitor-client.ts';
 import { createRuns, type RunsPorts } from './runs.ts';
 
 export interface RunnerPorts

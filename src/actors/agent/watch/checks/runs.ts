@@ -2,21 +2,21 @@
 //
 // The name of a check decides its place in the interval. So the checks of an agent spread over it, and the agents of a check look at the
 // service at the same moment. A check never has two runs at a time.
-import { parseCheck, type ServiceCheck } from '../../core/checks/check.ts';
-import type { Probe, ProbeResult } from '../../core/checks/probe.ts';
-import { SeenCertificates } from '../../core/checks/renewal.ts';
-import type { CheckSamples } from '../../core/checks/samples.ts';
-import { Tries } from '../../core/checks/tries.ts';
-import { describeError, VedetteError } from '../../core/errors.ts';
-import { hash32 } from '../../core/hash.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { vedette } from '../../core/proto.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import { createQueryQueue } from '../../streams/concurrency.ts';
-import type { CounterFile } from '../agent/host/counter-file.ts';
+import { parseCheck, type ServiceCheck } from '../../../../core/features/checks/check.ts';
+import type { Probe, ProbeResult } from '../../../../core/features/checks/probe.ts';
+import { SeenCertificates } from '../../../../core/features/checks/renewal.ts';
+import type { CheckSamples } from '../../../../core/features/checks/samples.ts';
+import { Tries } from '../../../../core/base/tries.ts';
+import { describeError, VedetteError } from '../../../../core/base/errors.ts';
+import { hash32 } from '../../../../core/base/hash.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { vedette } from '../../../../core/data/proto/proto.ts';
+import type { Clock, Timer } from '../../../../streams/time/clock.ts';
+import { createQueryQueue } from '../../../../streams/concurrency.ts';
+import type { CounterFile } from '../host/counter-file.ts';
 import { createSlowness } from './slowness.ts';
-import { cutText } from '../../core/cut-text.ts';
+import { cutText } from '../../../../core/base/text/cut-text.ts';
 
 export interface Runs {
   /** Begins the checks that are new or have changed, and ends those that are missing. */

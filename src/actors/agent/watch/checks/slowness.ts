@@ -1,12 +1,12 @@
 // Finds the checks that take much longer than usual at this agent. A changed check learns its usual time anew.
-import { cached } from '../../core/cached.ts';
-import type { ProbeResult } from '../../core/checks/probe.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { isSlow, learnPace, slowText } from '../../core/sites/pace.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { repeat } from '../../streams/repeat.ts';
-import { type CounterFile, restored, savedIn } from '../agent/host/counter-file.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import type { ProbeResult } from '../../../../core/features/checks/probe.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { isSlow, learnPace, slowText } from '../../../../core/host/sites/pace.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
+import { repeat } from '../../../../streams/time/repeat.ts';
+import { type CounterFile, restored, savedIn } from '../host/counter-file.ts';
 
 const FILE_FORMAT = 'paces 1';
 const NEW = { answers: 0, usualMs: 1, slowRuns: 0, quickRuns: 0, slowMs: 0 };

@@ -1,15 +1,15 @@
 // Looks at the network of the host, and at those of its containers. /proc/PID/net is open to all users.
 //
 // For each table of TCP sockets, the kernel walks those of all networks. So containers take turns, and cheap counters tell which cannot wait.
-import { cached } from '../../../core/cached.ts';
-import { describeError } from '../../../core/errors.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { CONTAINER_NAME } from '../../../core/programs/program.ts';
-import { type Listener, parseListeners } from '../../../core/services/listeners.ts';
-import type { Refusals } from '../../../core/waits/gone.ts';
-import { isPath, type NetworkTables, parseTcpSockets, parseUnixSockets } from '../../../core/waits/network-tables.ts';
-import { unlessBusy } from '../../../streams/poll.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { CONTAINER_NAME } from '../../../../core/data/model/program.ts';
+import { type Listener, parseListeners } from '../../../../core/host/services/listeners.ts';
+import type { Refusals } from '../../../../core/host/waits/gone.ts';
+import { isPath, type NetworkTables, parseTcpSockets, parseUnixSockets } from '../../../../core/host/waits/network-tables.ts';
+import { unlessBusy } from '../../../../streams/time/poll.ts';
 import { readStart } from '../host/tcp-table.ts';
 import { readEvery } from '../host/less-often.ts';
 import type { Running } from '../programs/watch-limits.ts';

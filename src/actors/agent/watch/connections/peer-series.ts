@@ -1,10 +1,10 @@
 // Chooses the peers and the ports that get series.
 //
 // Invariant: a pair that has waited within `keptMs` keeps its series. Otherwise a long poll would look like a new wait when it came back.
-import { cached } from '../../../core/cached.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { sortedLabels } from '../../../core/names.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { sortedLabels } from '../../../../core/data/model/names.ts';
 import {
   OTHER_PEERS,
   PEER_ADDRESS,
@@ -15,9 +15,9 @@ import {
   type Reason,
   REASONS,
   WAIT_REASON,
-} from '../../../core/waits/series.ts';
-import type { SocketGroup } from '../../../core/waits/socket-list.ts';
-import type { SampleBuilder } from '../sample-builder.ts';
+} from '../../../../core/host/waits/series.ts';
+import type { SocketGroup } from '../../../../core/host/waits/socket-list.ts';
+import type { SampleBuilder } from '../../sample-builder.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 

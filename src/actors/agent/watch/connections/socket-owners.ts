@@ -1,13 +1,13 @@
 // Names the owners of sockets. The kernel tells a socket's control group, which gives its unit or container. Without either, the agent looks
 // for the process that has the socket. It may see only those of its own user, unless it is root. The rest goes by the name of the user.
 import { readdir, readlink, stat } from 'node:fs/promises';
-import { cached } from '../../../core/cached.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { type OwnerCgroup, parseOwnerCgroup } from '../../../core/programs/process-files.ts';
-import { CONTAINER_NAME, PROGRAM_NAME, UNIT_NAME } from '../../../core/programs/program.ts';
-import { USER_NAME } from '../../../core/waits/series.ts';
-import type { SocketGroup } from '../../../core/waits/socket-list.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { type OwnerCgroup, parseOwnerCgroup } from '../../../../core/host/programs/process-files.ts';
+import { CONTAINER_NAME, PROGRAM_NAME, UNIT_NAME } from '../../../../core/data/model/program.ts';
+import { USER_NAME } from '../../../../core/host/waits/series.ts';
+import type { SocketGroup } from '../../../../core/host/waits/socket-list.ts';
 import { type ContainerNames, SHORT_ID } from '../host/container-names.ts';
 import { readWord, targetOf } from '../host/files.ts';
 import { uidOfFile } from '../services/owners.ts';

@@ -1,21 +1,21 @@
 // Implements --connections: which programs of this host talk to which addresses, and which of them wait. Brokers follow these waits from
-// host to host (core/waits).
-import { isLoopback } from '../../../core/loopback.ts';
-import { describeError } from '../../../core/errors.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { CONTAINER_NAME } from '../../../core/programs/program.ts';
-import { PEER_CONTAINER, SOCKETS } from '../../../core/waits/series.ts';
+// host to host (core/host/waits).
+import { isLoopback } from '../../../../core/base/net/loopback.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { CONTAINER_NAME } from '../../../../core/data/model/program.ts';
+import { PEER_CONTAINER, SOCKETS } from '../../../../core/host/waits/series.ts';
 import {
   FIELDS,
   groupSockets,
   type SocketGroup,
   type SocketList,
   type Unanswered,
-} from '../../../core/waits/socket-list.ts';
+} from '../../../../core/host/waits/socket-list.ts';
 import type { ContainerNames } from '../host/container-names.ts';
 import type { CounterFile } from '../host/counter-file.ts';
-import { NO_LABELS } from '../sample-builder.ts';
+import { NO_LABELS } from '../../sample-builder.ts';
 import type { Network, NetworkWatcher } from './networks.ts';
 import { createPeerSeries, type OwnedGroup } from './peer-series.ts';
 import { createSocketOwners } from './socket-owners.ts';

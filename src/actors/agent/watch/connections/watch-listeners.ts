@@ -1,11 +1,11 @@
 // Reports the listeners that have gone, and the queues that stand still at Unix sockets and in containers.
 import { parse } from 'node:path';
-import type { Millis } from '../../../core/ids.ts';
-import { sortedLabels } from '../../../core/names.ts';
-import { CONTAINER_NAME, UNIT_NAME } from '../../../core/programs/program.ts';
-import { afterSlot, type Listeners, missedListeners, NO_LISTENERS } from '../../../core/waits/gone.ts';
-import { isPath, type Listening } from '../../../core/waits/network-tables.ts';
-import { IN_CONTAINER, USER_NAME } from '../../../core/waits/series.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { sortedLabels } from '../../../../core/data/model/names.ts';
+import { CONTAINER_NAME, UNIT_NAME } from '../../../../core/data/model/program.ts';
+import { afterSlot, type Listeners, missedListeners, NO_LISTENERS } from '../../../../core/host/waits/gone.ts';
+import { isPath, type Listening } from '../../../../core/host/waits/network-tables.ts';
+import { IN_CONTAINER, USER_NAME } from '../../../../core/host/waits/series.ts';
 import { followWebServers } from '../certificates/web-servers.ts';
 import { ANY_BOOT, type CounterFile, restored, savedIn } from '../host/counter-file.ts';
 import { type Figure, notableSeries } from '../notable-series.ts';

@@ -1,12 +1,12 @@
 // Watches the containers of Docker and Podman. Little else is loaded until the host has an engine.
-import { type Container, type Runtime, RUNTIMES } from '../../../core/containers/container.ts';
-import { describeError, unavailable } from '../../../core/errors.ts';
-import { limits } from '../../../core/limits.ts';
-import type { Clock } from '../../../streams/clock.ts';
-import type { Inspector } from '../../../streams/inspector.ts';
-import { poll } from '../../../streams/poll.ts';
+import { type Container, type Runtime, RUNTIMES } from '../../../../core/host/containers/container.ts';
+import { describeError, unavailable } from '../../../../core/base/errors.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
+import type { Inspector } from '../../../../streams/charts/inspector.ts';
+import { poll } from '../../../../streams/time/poll.ts';
 import type { CounterFile } from '../host/counter-file.ts';
-import { createProblemLog, LASTING_MS } from '../problem-log.ts';
+import { createProblemLog, LASTING_MS } from '../../../../streams/problem-log.ts';
 import type { Watcher } from '../watcher.ts';
 import { type ContainerLog, type Engine, type EngineStart, FILE_FORMAT } from './engine.ts';
 import { lateEngine } from './late-engine.ts';

@@ -1,8 +1,8 @@
 // The questions that an agent asks Docker or Podman. transports/containers asks the engine itself, or the relay of an installed agent.
-import type { Container, ContainerEvent, Listed } from '../../../core/containers/container.ts';
-import type { SwarmState } from '../../../core/containers/swarm.ts';
-import type { Millis } from '../../../core/ids.ts';
-import type { Line } from '../../../core/log-lines/lines.ts';
+import type { Container, ContainerEvent, Listed } from '../../../../core/host/containers/container.ts';
+import type { SwarmState } from '../../../../core/host/containers/swarm.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import type { Line } from '../../../../core/host/log-lines/lines.ts';
 
 /** When the host starts an engine. `never` means that it is disabled or removed, and `on demand` also that this is not known. */
 export type EngineStart = 'at boot' | 'on demand' | 'never';
@@ -38,7 +38,7 @@ export interface Engine {
   /** Resolves to null unless the engine is a manager of a Swarm. */
   swarm(signal: AbortSignal): Promise<SwarmState | null>;
   lastLines(id: string, signal: AbortSignal): Promise<Line[]>;
-  /** The bytes for core/log-search/container-log.ts, on a connection of their own. They may have lines just outside the part. */
+  /** The bytes for core/host/log-search/container-log.ts, on a connection of their own. They may have lines just outside the part. */
   openLog(id: string, part: LogPart, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
   /** Passes on the events from this time on, as far as the engine still has them. Settles when the connection ends. */
   follow(sinceMs: Millis, hear: (event: ContainerEvent) => void, signal: AbortSignal): Promise<void>;

@@ -1,22 +1,22 @@
 // Keeps a tracker up to date with one engine. It asks the questions that src/machines/container-engine.ts chooses.
 import { firstValueFrom, type Observable } from 'rxjs';
-import type { ContainerEvent } from '../../../core/containers/container.ts';
-import type { Tracker } from '../../../core/containers/tracker.ts';
-import { describeError, unavailable } from '../../../core/errors.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
+import type { ContainerEvent } from '../../../../core/host/containers/container.ts';
+import type { Tracker } from '../../../../core/host/containers/tracker.ts';
+import { describeError, unavailable } from '../../../../core/base/errors.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
 import {
   type ContainerEngineEffect,
   type ContainerEngineEvent,
   containerEngineMachine,
   type EngineAnswer,
-} from '../../../machines/container-engine.ts';
-import { Channel } from '../../../streams/channel.ts';
-import type { Clock } from '../../../streams/clock.ts';
-import type { Inspector } from '../../../streams/inspector.ts';
-import { repeat } from '../../../streams/repeat.ts';
-import { runMachine, type Untimed } from '../../../streams/run-machine.ts';
-import { withDeadline } from '../../../streams/run-work.ts';
+} from '../../../../machines/container-engine.ts';
+import { Channel } from '../../../../streams/channel.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
+import type { Inspector } from '../../../../streams/charts/inspector.ts';
+import { repeat } from '../../../../streams/time/repeat.ts';
+import { runMachine, type Untimed } from '../../../../streams/charts/run-machine.ts';
+import { withDeadline } from '../../../../streams/run-work.ts';
 import type { Engine } from './engine.ts';
 
 export interface FollowPorts {

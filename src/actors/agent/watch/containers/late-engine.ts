@@ -1,5 +1,5 @@
 // Stands in for an engine that an earlier run of the agent has watched, and that may have no socket now.
-import { unavailable } from '../../../core/errors.ts';
+import { unavailable } from '../../../../core/base/errors.ts';
 import type { Engine } from './engine.ts';
 
 /** @param find is asked until it has the engine. If it rejects, the engine fails. */

@@ -1,6 +1,6 @@
 // Adds the containers that nobody watches to the agent's list of services, so that they are shown and dismissed in the same way.
-import type { HostService } from '../../../core/services/host-service.ts';
-import type { AgentServices } from '../agent.ts';
+import type { HostService } from '../../../../core/data/model/host-service.ts';
+import type { AgentServices } from '../../agent.ts';
 import type { UnwatchedContainers } from './unwatched.ts';
 
 const STARTS = { docker: 'sudo systemctl start docker', podman: 'sudo systemctl enable --now podman.socket' } as const;

@@ -1,8 +1,8 @@
 // Counts the containers of Docker and Podman that run without an engine that answers. Their cgroups show them, but nobody hears of their crashes.
 import { existsSync } from 'node:fs';
-import { type Runtime, RUNTIMES } from '../../../core/containers/container.ts';
-import { MINUTE_MS } from '../../../core/units.ts';
-import type { Clock } from '../../../streams/clock.ts';
+import { type Runtime, RUNTIMES } from '../../../../core/host/containers/container.ts';
+import { MINUTE_MS } from '../../../../core/base/text/units.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
 import { findContainers, findHierarchy } from '../host/containers.ts';
 import { readEvery } from '../host/less-often.ts';
 

@@ -2,19 +2,19 @@
 //
 // Invariant: while the engine does not answer, the states of its containers are unknown and have no series. Their problems stay, so that no
 // alert ends for lack of news. They end only with an engine that is stopped, and disabled or removed.
-import { type Container, lastingName, type Runtime, SWARM_SERVICE } from '../../../core/containers/container.ts';
-import type { LackingService } from '../../../core/containers/swarm.ts';
-import { createTracker, type Judged } from '../../../core/containers/tracker.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { OF_CONTAINER } from '../../../core/log-lines/lines.ts';
-import { sortedLabels } from '../../../core/names.ts';
-import { consume } from '../../../streams/channel.ts';
-import type { Clock } from '../../../streams/clock.ts';
-import type { Inspector } from '../../../streams/inspector.ts';
+import { type Container, lastingName, type Runtime, SWARM_SERVICE } from '../../../../core/host/containers/container.ts';
+import type { LackingService } from '../../../../core/host/containers/swarm.ts';
+import { createTracker, type Judged } from '../../../../core/host/containers/tracker.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { OF_CONTAINER } from '../../../../core/host/log-lines/lines.ts';
+import { sortedLabels } from '../../../../core/data/model/names.ts';
+import { consume } from '../../../../streams/channel.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
+import type { Inspector } from '../../../../streams/charts/inspector.ts';
 import type { CounterFile } from '../host/counter-file.ts';
-import { createProblemLog, LASTING_MS } from '../problem-log.ts';
-import type { SampleBuilder } from '../sample-builder.ts';
+import { createProblemLog, LASTING_MS } from '../../../../streams/problem-log.ts';
+import type { SampleBuilder } from '../../sample-builder.ts';
 import type { FailingThing, Watcher } from '../watcher.ts';
 import { type ContainerLog, type Engine, type EngineStart, FILE_FORMAT } from './engine.ts';
 import { followEngine } from './follow-engine.ts';

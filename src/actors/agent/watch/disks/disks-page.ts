@@ -1,8 +1,8 @@
 // The agent's side of `vedette read-disks`: reports the page that it writes, while that is fresh.
-import { doubtedPage } from '../../../core/disks/known-disks.ts';
-import { describeFileError } from '../../../core/errors.ts';
-import { limits } from '../../../core/limits.ts';
-import type { Clock } from '../../../streams/clock.ts';
+import { doubtedPage } from '../../../../core/host/disks/known-disks.ts';
+import { describeFileError } from '../../../../core/base/errors.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
 import type { OwnPage } from '../scrape/scraper.ts';
 import { readTextfile } from '../scrape/textfiles.ts';
 

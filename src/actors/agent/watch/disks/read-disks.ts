@@ -6,16 +6,16 @@ import {
   type KnownDisk,
   withCounts,
   withLostParts,
-} from '../../../core/disks/known-disks.ts';
-import { hasHealth, isHardDisk, isPhysical, isSmartOff, messagesOf } from '../../../core/disks/smart.ts';
-import { addThinPools } from '../../../core/disks/thin-pools.ts';
-import { describeError, unavailable } from '../../../core/errors.ts';
-import { limits } from '../../../core/limits.ts';
-import { type Json, objectOf, objectsOf, textOf } from '../../../core/loose-json.ts';
-import type { Exit } from '../../../core/scripts/results.ts';
-import { Page } from '../../../core/services/page.ts';
-import type { Clock } from '../../../streams/clock.ts';
-import { withDeadline } from '../../../streams/run-work.ts';
+} from '../../../../core/host/disks/known-disks.ts';
+import { hasHealth, isHardDisk, isPhysical, isSmartOff, messagesOf } from '../../../../core/host/disks/smart.ts';
+import { addThinPools } from '../../../../core/host/disks/thin-pools.ts';
+import { describeError, unavailable } from '../../../../core/base/errors.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { type Json, objectOf, objectsOf, textOf } from '../../../../core/base/text/loose-json.ts';
+import type { Exit } from '../../../../core/host/scripts/results.ts';
+import { Page } from '../../../../core/host/services/page.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
+import { withDeadline } from '../../../../streams/run-work.ts';
 
 export interface DiskPorts {
   readonly clock: Clock;

@@ -1,7 +1,7 @@
-// The IP addresses of this host. With them, a check finds the host in its URL (core/checks/owner.ts).
+// The IP addresses of this host. With them, a check finds the host in its URL (core/features/checks/owner.ts).
 import { networkInterfaces } from 'node:os';
-import { limits } from '../../../core/limits.ts';
-import type { Clock } from '../../../streams/clock.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
 
 function readAddresses(): string[] {
   try {

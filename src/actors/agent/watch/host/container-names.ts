@@ -1,9 +1,9 @@
 // Finds the names of containers: from the kubelet's links to their logs, and from Docker and Podman, if the agent has access.
 import { readdir } from 'node:fs/promises';
-import type { Millis } from '../../../core/ids.ts';
-import { parseContainerLog } from '../../../core/linux-containers.ts';
-import { CONTAINER_NAME, NAMESPACE_NAME, type Place, WORKLOAD_NAME } from '../../../core/programs/program.ts';
-import { staticWorkloadOf, workloadOf } from '../../../core/programs/workloads.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { parseContainerLog } from '../../../../core/data/linux/linux-containers.ts';
+import { CONTAINER_NAME, NAMESPACE_NAME, type Place, WORKLOAD_NAME } from '../../../../core/data/model/program.ts';
+import { staticWorkloadOf, workloadOf } from '../../../../core/host/programs/workloads.ts';
 import { targetOf } from './files.ts';
 
 /** Lists the id and the name of each container. */

@@ -1,8 +1,8 @@
 // Reads the CPU and memory usage of each container from its cgroup, and how near it is to its limits.
 import { existsSync } from 'node:fs';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { type ContainerCgroup, parseContainerCgroup, parseStatValue } from '../../../core/linux-containers.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { type ContainerCgroup, parseContainerCgroup, parseStatValue } from '../../../../core/data/linux/linux-containers.ts';
 import { type ContainerNames, SHORT_ID } from './container-names.ts';
 import { directoriesIn, readNumber, readText } from './files.ts';
 

@@ -1,7 +1,7 @@
-// Keeps the state of the steady counters (core/linux/steady-counters.ts), so that they do not fall when the agent restarts. The first line has
+// Keeps the state of the steady counters (core/data/linux/steady-counters.ts), so that they do not fall when the agent restarts. The first line has
 // the id of the boot. The file is not synced: after a crash of the host, it is out of date anyway, and may be empty.
 import { existsSync, renameSync, statSync, writeFileSync } from 'node:fs';
-import { isObject } from '../../../core/is-object.ts';
+import { isObject } from '../../../../core/base/is-object.ts';
 import { readText } from './files.ts';
 
 export interface CounterFile {

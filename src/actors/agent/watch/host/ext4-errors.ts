@@ -2,8 +2,8 @@
 //
 // The disk keeps its count of errors until e2fsck clears it, for years if need be. So only an error since the boot counts.
 import { basename } from 'node:path';
-import type { Millis } from '../../../core/ids.ts';
-import type { ListedMount } from '../../../core/linux/mounts.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import type { ListedMount } from '../../../../core/data/linux/mounts.ts';
 import { namesIn, readNumber, readText, readWord } from './files.ts';
 import { readEvery, SLOW_MS } from './less-often.ts';
 

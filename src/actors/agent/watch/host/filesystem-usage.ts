@@ -1,6 +1,6 @@
 // Reads the usage of the file systems that hold data. A sample has the latest results.
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
 import {
   filesystemsAmong,
   filesystemsBelow,
@@ -9,8 +9,8 @@ import {
   type Mount,
   parseMounts,
   readOnlyTest,
-} from '../../../core/linux/mounts.ts';
-import { DENIED, type IsolatedRead, MISSING } from '../../stores/isolated-reads.ts';
+} from '../../../../core/data/linux/mounts.ts';
+import { DENIED, type IsolatedRead, MISSING } from '../../../base/stores/disk/isolated-reads.ts';
 import { type Ext4State, watchExt4Errors } from './ext4-errors.ts';
 import { readText } from './files.ts';
 import { readEvery, SLOW_MS } from './less-often.ts';

@@ -1,8 +1,8 @@
 // Reads whether the parts of a host work: links, bonds, software RAID, ZFS pools, and the synchronisation of its clock.
 import { existsSync } from 'node:fs';
-import type { Millis } from '../../../core/ids.ts';
-import { type Health, HEALTH_STATES, parseMdstat, poolHealth } from '../../../core/linux/arrays.ts';
-import { labelSets, NO_LABELS, type SampleBuilder } from '../sample-builder.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { type Health, HEALTH_STATES, parseMdstat, poolHealth } from '../../../../core/data/linux/arrays.ts';
+import { labelSets, NO_LABELS, type SampleBuilder } from '../../sample-builder.ts';
 import { directoriesIn, namesIn, readText, readWord } from './files.ts';
 import { readEvery, readInBackground, SLOW_MS } from './less-often.ts';
 

@@ -1,9 +1,9 @@
 // For an agent in a container that has the host's / mounted at a directory (--host-root). All readers take /proc and /sys from there.
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { posix } from 'node:path';
-import { describeError, invalidArgument } from '../../../core/errors.ts';
-import { limits } from '../../../core/limits.ts';
-import { parseMounts } from '../../../core/linux/mounts.ts';
+import { describeError, invalidArgument } from '../../../../core/base/errors.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { parseMounts } from '../../../../core/data/linux/mounts.ts';
 import { directoriesIn, namesIn, readText } from './files.ts';
 
 /** Returns the directory as the kernel lists it, and '' for /. @throws VedetteError INVALID_ARGUMENT */

@@ -1,11 +1,11 @@
 // Reads what the kernel counts for the whole host: pressure, paging, TCP, and tables that can fill up. A kernel without one of these has
 // no series for it.
-import type { HostMetric } from '../../../core/host-metrics.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { parseStatValue } from '../../../core/linux-containers.ts';
-import { parsePressure, parseTcp } from '../../../core/linux-proc.ts';
-import { type SteadyCounters, WRAP } from '../../../core/linux/steady-counters.ts';
-import { labelSets, NO_LABELS, type SampleBuilder } from '../sample-builder.ts';
+import type { HostMetric } from '../../../../core/data/model/host-metrics.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { parseStatValue } from '../../../../core/data/linux/linux-containers.ts';
+import { parsePressure, parseTcp } from '../../../../core/data/linux/linux-proc.ts';
+import { type SteadyCounters, WRAP } from '../../../../core/data/linux/steady-counters.ts';
+import { labelSets, NO_LABELS, type SampleBuilder } from '../../sample-builder.ts';
 import { readNumber, readText } from './files.ts';
 import { readEvery, SLOW_MS } from './less-often.ts';
 

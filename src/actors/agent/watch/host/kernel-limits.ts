@@ -1,9 +1,9 @@
 // Reads how near the host is to the kernel's limits on tasks, ports and some tables. Each is named by the sysctl that raises it.
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { mostPortsInUse, parseTcpTable } from '../../../core/linux/tcp-table.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { mostPortsInUse, parseTcpTable } from '../../../../core/data/linux/tcp-table.ts';
 import { notableSeries } from '../notable-series.ts';
-import { labelSets } from '../sample-builder.ts';
+import { labelSets } from '../../sample-builder.ts';
 import type { Watcher } from '../watcher.ts';
 import { readText } from './files.ts';
 import { readEvery } from './less-often.ts';

@@ -1,6 +1,6 @@
 // Readings that are too slow or too costly for every sample. Each function returns one that takes the monotonic time, and gives the last value.
-import type { Millis } from '../../../core/ids.ts';
-import { unlessBusy } from '../../../streams/poll.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { unlessBusy } from '../../../../streams/time/poll.ts';
 
 /** The interval of most such readings. */
 export const SLOW_MS: Millis = 5_000;

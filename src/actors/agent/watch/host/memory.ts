@@ -1,9 +1,9 @@
 // Reads the memory of the host, or of the container in which the agent runs.
 import { existsSync } from 'node:fs';
-import type { Millis } from '../../../core/ids.ts';
-import { parseStatValue } from '../../../core/linux-containers.ts';
-import { parseMeminfo } from '../../../core/linux-proc.ts';
-import { type Arc, type Memory, memoryOf, memoryWithin, parseArcstats } from '../../../core/linux/memory.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { parseStatValue } from '../../../../core/data/linux/linux-containers.ts';
+import { parseMeminfo } from '../../../../core/data/linux/linux-proc.ts';
+import { type Arc, type Memory, memoryOf, memoryWithin, parseArcstats } from '../../../../core/data/linux/memory.ts';
 import { readNumber, readText } from './files.ts';
 import { readEvery } from './less-often.ts';
 

@@ -4,9 +4,9 @@
 //   1. Paths share a request only while they answer at once, and without an error. If a shared request is late or fails, each of its paths is
 //      asked alone, so a path delays the others by one sample at most.
 //   2. A path that was asked alone is not asked again until it answers. So each hang costs at most two waiting requests.
-import { cached } from '../../../core/cached.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { DENIED, type IsolatedRead, MISSING, PATHS_MAX } from '../../stores/isolated-reads.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { DENIED, type IsolatedRead, MISSING, PATHS_MAX } from '../../../base/stores/disk/isolated-reads.ts';
 import { SLOW_MS } from './less-often.ts';
 
 export interface PathReading {

@@ -2,8 +2,8 @@
 import { lstatSync, readFileSync, readlinkSync } from 'node:fs';
 import { release } from 'node:os';
 import { dirname, resolve } from 'node:path';
-import type { HostSystem } from '../../../core/services/host-service.ts';
-import type { Clock } from '../../../streams/clock.ts';
+import type { HostSystem } from '../../../../core/data/model/host-service.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
 import { watchAddresses } from './addresses.ts';
 
 function readBelow(root: string, path: string): string | undefined {

@@ -1,7 +1,7 @@
 // Reads temperatures from hwmon or, if there is none, from thermal zones. Some sensors, such as those in disks, are slow or hang.
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import type { IsolatedRead } from '../../stores/isolated-reads.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import type { IsolatedRead } from '../../../base/stores/disk/isolated-reads.ts';
 import { namesIn, readWord } from './files.ts';
 import { readEvery } from './less-often.ts';
 import { watchPaths } from './path-watch.ts';

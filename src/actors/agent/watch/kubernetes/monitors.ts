@@ -1,32 +1,32 @@
 // Follows the ServiceMonitors and PodMonitors of a cluster, and the Secrets and ConfigMaps that they name.
 //
-//   watches ─▶ a second of changes ─▶ jobs (core/kubernetes/monitors) ─▶ `changed`
+//   watches ─▶ a second of changes ─▶ jobs (core/host/kubernetes/monitors) ─▶ `changed`
 //
 // Invariants
 //   1. The agent asks only for the Secrets that a monitor may use, each by its name.
 //   2. A monitor keeps its jobs until its Secrets have been read.
-import { cached } from '../../../core/cached.ts';
-import { describeError } from '../../../core/errors.ts';
-import type { StoreKind } from '../../../core/kubernetes/monitors/access.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import type { StoreKind } from '../../../../core/host/kubernetes/monitors/access.ts';
 import {
   annotatedServicesJob,
   type JobContext,
   jobsOfMonitor,
   type MonitorJobs,
-} from '../../../core/kubernetes/monitors/jobs.ts';
-import type { Monitor } from '../../../core/kubernetes/monitors/labels.ts';
-import { withTexts } from '../../../core/kubernetes/monitors/spec.ts';
-import { limits } from '../../../core/limits.ts';
-import { type Json, objectOf, textOf } from '../../../core/loose-json.ts';
-import type { Job } from '../../../core/scrape-targets/job.ts';
-import type { Work } from '../../../core/work.ts';
-import type { Timer } from '../../../streams/clock.ts';
-import { runWork, whenAborted } from '../../../streams/run-work.ts';
+} from '../../../../core/host/kubernetes/monitors/jobs.ts';
+import type { Monitor } from '../../../../core/host/kubernetes/monitors/labels.ts';
+import { withTexts } from '../../../../core/host/kubernetes/monitors/spec.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { type Json, objectOf, textOf } from '../../../../core/base/text/loose-json.ts';
+import type { Job } from '../../../../core/host/scrape-targets/job.ts';
+import type { Work } from '../../../../core/base/work.ts';
+import type { Timer } from '../../../../streams/time/clock.ts';
+import { runWork, whenAborted } from '../../../../streams/run-work.ts';
 import type { HttpPorts } from '../scrape/http-access.ts';
 import { type Watched, watchObjects } from './watch.ts';
 
 const { gatherMs, monitorJobsMax, secretsMax } = limits.kubernetes;
-/** Units of work (core/work.ts) to translate an endpoint. */
+/** Units of work (core/base/work.ts) to translate an endpoint. */
 const ENDPOINT_UNITS = 200_000;
 
 function readMonitor(kind: Monitor['kind'], { metadata, spec }: Json): Monitor {

@@ -2,14 +2,14 @@
 // brokers learn that in advance, as a label of the host.
 //
 // Invariant: only an answer of the API server makes a node leave. A node that the agent has never seen is not deleted: its name may be wrong.
-import { LEAVING_LABEL } from '../../../core/kubernetes/leaving.ts';
-import { controllerOf, type Kind } from '../../../core/kubernetes/objects.ts';
-import type { ServerSettings } from '../../../core/kubernetes/settings.ts';
-import type { Labels } from '../../../core/labels.ts';
-import { type Json, objectOf, objectsOf, textOf } from '../../../core/loose-json.ts';
-import { readFields } from '../../../core/scrape-targets/config-fields.ts';
-import { readHttpSettings } from '../../../core/scrape-targets/http-settings.ts';
-import { createProblemLog } from '../problem-log.ts';
+import { LEAVING_LABEL } from '../../../../core/host/kubernetes/leaving.ts';
+import { controllerOf, type Kind } from '../../../../core/host/kubernetes/objects.ts';
+import type { ServerSettings } from '../../../../core/host/kubernetes/settings.ts';
+import type { Labels } from '../../../../core/data/model/labels.ts';
+import { type Json, objectOf, objectsOf, textOf } from '../../../../core/base/text/loose-json.ts';
+import { readFields } from '../../../../core/host/scrape-targets/config-fields.ts';
+import { readHttpSettings } from '../../../../core/host/scrape-targets/http-settings.ts';
+import { createProblemLog } from '../../../../streams/problem-log.ts';
 import type { ConfigPorts } from '../scrape/config-ports.ts';
 import type { HttpPorts } from '../scrape/http-access.ts';
 import { watchObjects } from './watch.ts';

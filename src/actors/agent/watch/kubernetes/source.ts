@@ -1,17 +1,17 @@
 // The source of targets for `kubernetes_sd_configs`.
 //
-//   watches, shared by all jobs ─▶ a second of changes ─▶ join (core/kubernetes/targets.ts) ─▶ `found`
+//   watches, shared by all jobs ─▶ a second of changes ─▶ join (core/host/kubernetes/targets.ts) ─▶ `found`
 //
 // Invariant: a source has no targets until it has listed all its kinds. With fewer labels, they would become other series.
-import { describeError } from '../../../core/errors.ts';
-import { cached } from '../../../core/cached.ts';
-import { ACCOUNT_DIRECTORY } from '../../../core/kubernetes/kubeconfig.ts';
-import { type Kind, type KubeObject, nodeOfTarget, readObject } from '../../../core/kubernetes/objects.ts';
-import type { KubernetesSettings, Neighbours } from '../../../core/kubernetes/settings.ts';
-import { createTargetJoin, kindsOf } from '../../../core/kubernetes/targets.ts';
-import { limits } from '../../../core/limits.ts';
-import type { Timer } from '../../../streams/clock.ts';
-import { runWork, whenAborted } from '../../../streams/run-work.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import { ACCOUNT_DIRECTORY } from '../../../../core/host/kubernetes/kubeconfig.ts';
+import { type Kind, type KubeObject, nodeOfTarget, readObject } from '../../../../core/host/kubernetes/objects.ts';
+import type { KubernetesSettings, Neighbours } from '../../../../core/host/kubernetes/settings.ts';
+import { createTargetJoin, kindsOf } from '../../../../core/host/kubernetes/targets.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import type { Timer } from '../../../../streams/time/clock.ts';
+import { runWork, whenAborted } from '../../../../streams/run-work.ts';
 import type { Found } from '../scrape/config-ports.ts';
 import type { HttpPorts } from '../scrape/http-access.ts';
 import { type Query, type Watched, watchObjects } from './watch.ts';

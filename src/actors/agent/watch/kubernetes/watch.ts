@@ -11,18 +11,18 @@
 //   3. An object stays the same value while the kept part of it is equal.
 //   4. A kind of the Prometheus Operator that the cluster lacks has no objects. It is asked for again after each pause.
 import { dirname, resolve } from 'node:path';
-import { describeError } from '../../../core/errors.ts';
-import { type Server, serverOfKubeconfig, serverOfPod } from '../../../core/kubernetes/kubeconfig.ts';
-import { keyOf, type Kind } from '../../../core/kubernetes/objects.ts';
-import type { Selector, ServerSettings } from '../../../core/kubernetes/settings.ts';
-import { limits } from '../../../core/limits.ts';
-import { type Json, objectOf, objectsOf, textOf } from '../../../core/loose-json.ts';
-import { type Finding, findingText } from '../../../core/scrape-targets/config-fields.ts';
-import { hideSecrets } from '../../../core/secrets.ts';
-import { sizeText } from '../../../core/units.ts';
-import { each } from '../../../core/work.ts';
-import { runWork, whenAborted } from '../../../streams/run-work.ts';
-import { LASTING_MS } from '../problem-log.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import { type Server, serverOfKubeconfig, serverOfPod } from '../../../../core/host/kubernetes/kubeconfig.ts';
+import { keyOf, type Kind } from '../../../../core/host/kubernetes/objects.ts';
+import type { Selector, ServerSettings } from '../../../../core/host/kubernetes/settings.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { type Json, objectOf, objectsOf, textOf } from '../../../../core/base/text/loose-json.ts';
+import { type Finding, findingText } from '../../../../core/host/scrape-targets/config-fields.ts';
+import { hideSecrets } from '../../../../core/base/net/secrets.ts';
+import { sizeText } from '../../../../core/base/text/units.ts';
+import { each } from '../../../../core/base/work.ts';
+import { runWork, whenAborted } from '../../../../streams/run-work.ts';
+import { LASTING_MS } from '../../../../streams/problem-log.ts';
 import { createHttpAccess, type HttpPorts, readJson } from '../scrape/http-access.ts';
 import { parseText } from '../scrape/load-config.ts';
 
@@ -53,7 +53,7 @@ const GROUPS: Readonly<Partial<Record<AnyKind, string>>> = {
 };
 const { pageObjects, objectsMax, watchMs, graceMs, listMs, pauseMs, pauseMaxMs } = limits.kubernetes;
 const { configBytesMax } = limits.scrape;
-/** Units of work (core/work.ts) to reduce an object. */
+/** Units of work (core/base/work.ts) to reduce an object. */
 const OBJECT_UNITS = 10_000;
 /** A selector leaves some pages empty, so the number of objects does not end a list. */
 const PAGES_MAX = (10 * objectsMax) / pageObjects;

@@ -1,12 +1,12 @@
 // Asks Docker for the names of its containers, and for the output of those whose log is neither in the journal nor in a file that can be read.
-import { lastingName } from '../../../core/containers/container.ts';
-import { describeError } from '../../../core/errors.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { logCounts } from '../../../core/limits/log-counts.ts';
-import type { Batch } from '../../../core/log-counts.ts';
-import { createLogParser } from '../../../core/log-search/container-log.ts';
-import type { FoundLine } from '../../../core/log-search/lines.ts';
-import type { Clock } from '../../../streams/clock.ts';
+import { lastingName } from '../../../../core/host/containers/container.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { logCounts } from '../../../../core/base/limits/log-counts.ts';
+import type { Batch } from '../../../../core/host/log-counts.ts';
+import { createLogParser } from '../../../../core/host/log-search/container-log.ts';
+import type { FoundLine } from '../../../../core/host/log-search/lines.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
 import { type Engine, NO_LOG } from '../containers/engine.ts';
 
 export interface DockerPorts {

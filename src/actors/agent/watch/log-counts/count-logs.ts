@@ -1,8 +1,8 @@
 // The work of `vedette count-logs`. It has a process of its own, because it needs rights that the agent must not have, and a file may hang.
 //
 //   files, journal, Docker ──▶ offer-lines.ts ──▶ counters ──▶ report ──▶ agent (watch-counts.ts)
-import { logCounts } from '../../../core/limits/log-counts.ts';
-import { repeat } from '../../../streams/repeat.ts';
+import { logCounts } from '../../../../core/base/limits/log-counts.ts';
+import { repeat } from '../../../../streams/time/repeat.ts';
 import type { FollowJournal } from '../units/watch-errors.ts';
 import { askDocker, type DockerPorts } from './ask-docker.ts';
 import { createFileFinder } from './find-files.ts';

@@ -1,10 +1,10 @@
 // Finds log files among the files that processes have open for writing. So no server's configuration is parsed, and each file has its unit or
 // container. A user who may not look at other processes still finds the files in the usual directories.
 import { constants, existsSync, readdirSync } from 'node:fs';
-import { describeFileError } from '../../../core/errors.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { logCounts } from '../../../core/limits/log-counts.ts';
-import { parseOwnerCgroup } from '../../../core/programs/process-files.ts';
+import { describeFileError } from '../../../../core/base/errors.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { logCounts } from '../../../../core/base/limits/log-counts.ts';
+import { parseOwnerCgroup } from '../../../../core/host/programs/process-files.ts';
 import { namesIn, readText, targetOf } from '../host/files.ts';
 
 export interface FoundFile {

@@ -1,10 +1,10 @@
 // Reads what is added to log files. A file is known by its inode, so it is read once under all its names, and to its end after a rotation.
 import { closeSync, constants, fstatSync, lstatSync, openSync, readSync, statSync } from 'node:fs';
-import { describeFileError } from '../../../core/errors.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { logCounts } from '../../../core/limits/log-counts.ts';
-import type { Batch, LogSource } from '../../../core/log-counts.ts';
-import type { Clock } from '../../../streams/clock.ts';
+import { describeFileError } from '../../../../core/base/errors.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { logCounts } from '../../../../core/base/limits/log-counts.ts';
+import type { Batch, LogSource } from '../../../../core/host/log-counts.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
 import type { FoundFile } from './find-files.ts';
 
 type NamedFile = FoundFile & { readonly source: LogSource };

@@ -1,8 +1,8 @@
 // Gathers the new entries of the journal. A flood stops `journalctl` until the next round, so that it does not add to the load.
-import { describeError } from '../../../core/errors.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { logCounts } from '../../../core/limits/log-counts.ts';
-import type { Clock } from '../../../streams/clock.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { logCounts } from '../../../../core/base/limits/log-counts.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
 import type { FollowJournal } from '../units/watch-errors.ts';
 
 export type Entry = Record<string, string | undefined>;

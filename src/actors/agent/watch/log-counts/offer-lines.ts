@@ -1,13 +1,13 @@
 // Takes the wrapping of the journal, syslog, Docker and Podman off each line, and offers it to the counters.
 //
 // Invariant: the requests that a server sends to syslog are counted in one place. That is the journal if it has them, or else one file.
-import { cached } from '../../../core/cached.ts';
-import { lastingName } from '../../../core/containers/container.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { logCounts } from '../../../core/limits/log-counts.ts';
-import type { LineCounter, LogSource } from '../../../core/log-counts.ts';
-import { lastingUnit } from '../../../core/programs/units.ts';
-import type { Clock } from '../../../streams/clock.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import { lastingName } from '../../../../core/host/containers/container.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { logCounts } from '../../../../core/base/limits/log-counts.ts';
+import type { LineCounter, LogSource } from '../../../../core/host/log-counts.ts';
+import { lastingUnit } from '../../../../core/host/programs/units.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
 import { WEB_SERVERS } from './find-files.ts';
 import type { FileBatch } from './follow-files.ts';
 import type { Entry } from './follow-journal.ts';

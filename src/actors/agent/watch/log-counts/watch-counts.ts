@@ -1,11 +1,11 @@
 // The agent's side of `vedette count-logs`: has its newest report, and says what is not counted.
-import type { Millis } from '../../../core/ids.ts';
-import { logCounts } from '../../../core/limits/log-counts.ts';
-import type { Totals } from '../../../core/log-counts.ts';
-import type { HostService } from '../../../core/services/host-service.ts';
-import type { Clock } from '../../../streams/clock.ts';
-import { createProblemLog } from '../problem-log.ts';
-import { NO_LABELS } from '../sample-builder.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { logCounts } from '../../../../core/base/limits/log-counts.ts';
+import type { Totals } from '../../../../core/host/log-counts.ts';
+import type { HostService } from '../../../../core/data/model/host-service.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
+import { createProblemLog } from '../../../../streams/problem-log.ts';
+import { NO_LABELS } from '../../sample-builder.ts';
 import type { Watcher } from '../watcher.ts';
 import type { Report } from './count-logs.ts';
 

@@ -1,11 +1,11 @@
 // Finds the units and containers that keep logging a new kind of failure. If the counts have lines, last-words.ts sends them to the brokers.
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import type { Totals } from '../../../core/log-counts.ts';
-import { type FailureCounts, setNewest } from '../../../core/log-failures/failure-counter.ts';
-import { isProven, isUnusual, judge, type Kind, noteLine } from '../../../core/log-failures/spells.ts';
-import { type Line, NEW_FAILURES, OF_CONTAINER } from '../../../core/log-lines/lines.ts';
-import type { Clock } from '../../../streams/clock.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import type { Totals } from '../../../../core/host/log-counts.ts';
+import { type FailureCounts, setNewest } from '../../../../core/host/log-failures/failure-counter.ts';
+import { isProven, isUnusual, judge, type Kind, noteLine } from '../../../../core/host/log-failures/spells.ts';
+import { type Line, NEW_FAILURES, OF_CONTAINER } from '../../../../core/host/log-lines/lines.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
 import { ANY_BOOT, type CounterFile } from '../host/counter-file.ts';
 import { notableSeries } from '../notable-series.ts';
 import type { FailingThing, Watcher } from '../watcher.ts';

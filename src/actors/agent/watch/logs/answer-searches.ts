@@ -1,10 +1,10 @@
 // With --logs: answers the searches that brokers send over the agent's session. It trusts no field of a question.
-import { describeError } from '../../../core/errors.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { forbiddenIn, parseNames, scopeOf } from '../../../core/log-search/scope.ts';
-import type { vedette } from '../../../core/proto.ts';
-import { createQueryQueue } from '../../../streams/concurrency.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { forbiddenIn, parseNames, scopeOf } from '../../../../core/host/log-search/scope.ts';
+import type { vedette } from '../../../../core/data/proto/proto.ts';
+import { createQueryQueue } from '../../../../streams/concurrency.ts';
 import { type LogPorts, readLogs } from './read-logs.ts';
 
 /** It never rejects. */

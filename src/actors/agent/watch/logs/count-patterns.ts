@@ -1,13 +1,13 @@
 // With --log-patterns: counts the new lines that match each pattern. A counter is there from the start, so a rule sees its first line.
 //
 // Invariant: each range begins where the last one has ended, so no line counts twice unless the clock is set back. While lines are missed, `log.patterns.ok` is 0.
-import { limits } from '../../../core/limits.ts';
-import type { FoundLine } from '../../../core/log-search/lines.ts';
-import type { Pattern } from '../../../core/log-search/patterns.ts';
-import { DEBUG } from '../../../core/log-search/priorities.ts';
-import { scopeOf, type Sources } from '../../../core/log-search/scope.ts';
-import { createProblemLog } from '../problem-log.ts';
-import { labelSets, NO_LABELS } from '../sample-builder.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import type { FoundLine } from '../../../../core/host/log-search/lines.ts';
+import type { Pattern } from '../../../../core/host/log-search/patterns.ts';
+import { DEBUG } from '../../../../core/host/log-search/priorities.ts';
+import { scopeOf, type Sources } from '../../../../core/host/log-search/scope.ts';
+import { createProblemLog } from '../../../../streams/problem-log.ts';
+import { labelSets, NO_LABELS } from '../../sample-builder.ts';
 import type { Watcher } from '../watcher.ts';
 import { type LogPorts, readLogs } from './read-logs.ts';
 

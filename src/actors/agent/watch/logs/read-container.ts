@@ -1,11 +1,11 @@
 // Reads the wanted lines of a container. Engines send the oldest line first, and read a whole file to find a time. Only the end of a log
 // is cheap. So the agent asks for longer and longer ends, and for the whole range last.
-import { lastingName } from '../../../core/containers/container.ts';
-import { describeError } from '../../../core/errors.ts';
-import { limits } from '../../../core/limits.ts';
-import { createLogParser, ENTRY_LENGTH } from '../../../core/log-search/container-log.ts';
-import { bytesOf, type FoundLine, mergeNewest, type Newest } from '../../../core/log-search/lines.ts';
-import { sizeText } from '../../../core/units.ts';
+import { lastingName } from '../../../../core/host/containers/container.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { createLogParser, ENTRY_LENGTH } from '../../../../core/host/log-search/container-log.ts';
+import { bytesOf, type FoundLine, mergeNewest, type Newest } from '../../../../core/host/log-search/lines.ts';
+import { sizeText } from '../../../../core/base/text/units.ts';
 import { type ContainerLog, NO_LOG } from '../containers/engine.ts';
 import type { Reading } from './reading.ts';
 

@@ -1,8 +1,8 @@
 // Reads the wanted lines of the journal, newest first, until it has enough.
-import { lastingName } from '../../../core/containers/container.ts';
-import { describeError } from '../../../core/errors.ts';
-import { limits } from '../../../core/limits.ts';
-import { KERNEL } from '../../../core/log-lines/lines.ts';
+import { lastingName } from '../../../../core/host/containers/container.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { KERNEL } from '../../../../core/host/log-lines/lines.ts';
 import {
   CONTAINER_FIELD,
   grepArguments,
@@ -10,10 +10,10 @@ import {
   searchArguments,
   sourceMatches,
   UNIT_NAME_FIELDS,
-} from '../../../core/log-search/journal-entries.ts';
-import { bytesOf, type FoundLine, type Newest } from '../../../core/log-search/lines.ts';
-import { createLineSplitter } from '../../../core/log-search/split-lines.ts';
-import { sizeText } from '../../../core/units.ts';
+} from '../../../../core/host/log-search/journal-entries.ts';
+import { bytesOf, type FoundLine, type Newest } from '../../../../core/host/log-search/lines.ts';
+import { createLineSplitter } from '../../../../core/host/log-search/split-lines.ts';
+import { sizeText } from '../../../../core/base/text/units.ts';
 import type { Reading } from './reading.ts';
 
 /** The output of `journalctl` for all boots. The program is stopped when the loop is left, or the signal is aborted. */

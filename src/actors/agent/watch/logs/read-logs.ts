@@ -4,14 +4,14 @@
 //   1. Every line passes `Reading.pick`, which tests it against the scope.
 //   2. It ends in time, and never rejects. What it could not read is in `problems`.
 //   3. It has its own processes and connections, so the lines of a failed unit do not wait for it.
-import { lastingName } from '../../../core/containers/container.ts';
-import { describeError, unavailable } from '../../../core/errors.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { type FoundLine, mergeNewest, type Newest } from '../../../core/log-search/lines.ts';
-import { durationText } from '../../../core/units.ts';
-import type { Clock } from '../../../streams/clock.ts';
-import { withDeadline } from '../../../streams/run-work.ts';
+import { lastingName } from '../../../../core/host/containers/container.ts';
+import { describeError, unavailable } from '../../../../core/base/errors.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { type FoundLine, mergeNewest, type Newest } from '../../../../core/host/log-search/lines.ts';
+import { durationText } from '../../../../core/base/text/units.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
+import { withDeadline } from '../../../../streams/run-work.ts';
 import type { ContainerLog } from '../containers/engine.ts';
 import { readContainer } from './read-container.ts';
 import { readJournal, type StreamJournal } from './read-journal.ts';

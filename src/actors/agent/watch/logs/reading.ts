@@ -1,13 +1,13 @@
 // One pass over the logs of a host. The journal and all containers share its time and its bytes.
-import { unavailable } from '../../../core/errors.ts';
-import { limits } from '../../../core/limits.ts';
-import { plainText } from '../../../core/log-lines/lines.ts';
-import type { Range } from '../../../core/log-search/journal-entries.ts';
-import { type FoundLine, plainFound, type Room } from '../../../core/log-search/lines.ts';
-import type { Scope } from '../../../core/log-search/scope.ts';
-import { sizeText } from '../../../core/units.ts';
-import type { Clock } from '../../../streams/clock.ts';
-import { createPace } from '../../../streams/run-work.ts';
+import { unavailable } from '../../../../core/base/errors.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { plainText } from '../../../../core/host/log-lines/lines.ts';
+import type { Range } from '../../../../core/host/log-search/journal-entries.ts';
+import { type FoundLine, plainFound, type Room } from '../../../../core/host/log-search/lines.ts';
+import type { Scope } from '../../../../core/host/log-search/scope.ts';
+import { sizeText } from '../../../../core/base/text/units.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
+import { createPace } from '../../../../streams/run-work.ts';
 
 export interface Wanted extends Range, Room {
   readonly scope: Scope;
@@ -30,7 +30,7 @@ export interface Reading {
   pick(written: FoundLine): Promise<FoundLine | null>;
 }
 
-/** The units of work (core/work.ts) for parsing a line. */
+/** The units of work (core/base/work.ts) for parsing a line. */
 const LINE_UNITS = 1_000;
 
 const { lineLengthMax, matchLengthMax } = limits.logSearch;

@@ -1,10 +1,10 @@
 // The series of cAdvisor that the common dashboards for Docker use, from the cgroups of the containers. Pods are left to the kubelet, which
 // serves the same series.
 import { statSync } from 'node:fs';
-import type { Container } from '../../../core/containers/container.ts';
-import { limits } from '../../../core/limits.ts';
-import { parseStatValue } from '../../../core/linux-containers.ts';
-import { parseDiskstats, parseMeminfo, parseNetDev } from '../../../core/linux-proc.ts';
+import type { Container } from '../../../../core/host/containers/container.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { parseStatValue } from '../../../../core/data/linux/linux-containers.ts';
+import { parseDiskstats, parseMeminfo, parseNetDev } from '../../../../core/data/linux/linux-proc.ts';
 import { SHORT_ID } from '../host/container-names.ts';
 import { findContainers, findHierarchy, type Hierarchy, NO_LIMIT } from '../host/containers.ts';
 import { directoriesIn, readNumber, readText } from '../host/files.ts';

@@ -1,7 +1,7 @@
 // Reads paths that may hang, for a scrape. It waits a moment for their answers, so that they are as new as the rest of the page.
-import type { Millis } from '../../../core/ids.ts';
-import type { Clock } from '../../../streams/clock.ts';
-import type { IsolatedRead } from '../../stores/isolated-reads.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
+import type { IsolatedRead } from '../../../base/stores/disk/isolated-reads.ts';
 import { watchPaths } from '../host/path-watch.ts';
 
 /** Gives a word for each path, or null if it hangs or has never answered. @param paths a character for each byte. */

@@ -1,7 +1,7 @@
 // The collectors for sensors and other hardware. A driver may take long to answer, or never do so. So what it measures is read in another process.
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import { limits } from '../../../core/limits.ts';
+import { limits } from '../../../../core/base/limits.ts';
 import { namesIn, readNumber, readText, readWord } from '../host/files.ts';
 import { readEvery } from '../host/less-often.ts';
 import { processorsIn } from './kernel.ts';

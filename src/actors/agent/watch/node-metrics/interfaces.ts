@@ -2,10 +2,10 @@
 //
 // Invariant: only another process reads `LOCKED_FILES`. They wait for the kernel's lock of all interfaces, and then for the driver.
 import { existsSync } from 'node:fs';
-import { cached } from '../../../core/cached.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { parseNetDev } from '../../../core/linux-proc.ts';
-import { type IsolatedRead, MISSING, PATHS_MAX } from '../../stores/isolated-reads.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { parseNetDev } from '../../../../core/data/linux/linux-proc.ts';
+import { type IsolatedRead, MISSING, PATHS_MAX } from '../../../base/stores/disk/isolated-reads.ts';
 import { namesIn, readNumber, readWord } from '../host/files.ts';
 import { readBondPorts } from '../host/health.ts';
 import { ABSENT, type Collector, labelText, mustRead, numberOf, type Page, RARELY_MS } from './page.ts';

@@ -1,6 +1,6 @@
 // The collectors for processors, memory and other counts of the kernel. Each has the name that node_exporter gives to it.
-import { cached } from '../../../core/cached.ts';
-import { parseLoadavg, parseMeminfo, parsePressure, parseStat } from '../../../core/linux-proc.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import { parseLoadavg, parseMeminfo, parsePressure, parseStat } from '../../../../core/data/linux/linux-proc.ts';
 import { namesIn, readNumber, readText, readWord } from '../host/files.ts';
 import { ABSENT, type Collector, labelText, mustRead, namePart, numberOf, type Page, wordsOf } from './page.ts';
 

@@ -1,5 +1,5 @@
 // The collectors for protocols and sockets.
-import { cached } from '../../../core/cached.ts';
+import { cached } from '../../../../core/base/cached.ts';
 import { readNumber, readPageBytes, readText } from '../host/files.ts';
 import { type Collector, labelText, mustRead, numberOf, type Page, rowsOf, wordsOf } from './page.ts';
 

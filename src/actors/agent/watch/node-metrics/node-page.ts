@@ -2,16 +2,16 @@
 // what is left out.
 //
 // Invariant: a collector that fails costs only its own series, and none waits longer than a second.
-import { describeError } from '../../../core/errors.ts';
-import { AGENT_INFO } from '../../../core/host-figures/derived.ts';
-import type { HostId, Millis } from '../../../core/ids.ts';
-import { instanceName } from '../../../core/instances.ts';
-import { limits } from '../../../core/limits.ts';
-import { SLICE } from '../../../core/work.ts';
-import type { Clock } from '../../../streams/clock.ts';
-import type { Pace } from '../../../streams/run-work.ts';
-import type { IsolatedReads } from '../../stores/isolated-reads.ts';
-import { createProblemLog } from '../problem-log.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import { AGENT_INFO } from '../../../../core/data/host-figures/derived.ts';
+import type { HostId, Millis } from '../../../../core/base/ids.ts';
+import { instanceName } from '../../../../core/base/instances.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { SLICE } from '../../../../core/base/work.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
+import type { Pace } from '../../../../streams/run-work.ts';
+import type { IsolatedReads } from '../../../base/stores/disk/isolated-reads.ts';
+import { createProblemLog } from '../../../../streams/problem-log.ts';
 import { cadvisor } from './cadvisor.ts';
 import { nfs, nfsd, xfs, zfs } from './filesystem-kinds.ts';
 import { freshReads, waitAtMost } from './fresh-reads.ts';

@@ -2,10 +2,10 @@
 //
 // The agent's other pages tell whether they describe this host. While one does, the agent leaves out its own series of that exporter. Such a
 // page also gets the line `vedette_agent_info`, so that brokers do not list its `instance` as a second host (shard/hosts/host-kind.ts).
-import { cached } from '../../../core/cached.ts';
-import { BOOT_SLACK_SECONDS } from '../../../core/host-figures/derived.ts';
-import type { HostId } from '../../../core/ids.ts';
-import { sameLabels } from '../../../core/names.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import { BOOT_SLACK_SECONDS } from '../../../../core/data/host-figures/derived.ts';
+import type { HostId } from '../../../../core/base/ids.ts';
+import { sameLabels } from '../../../../core/data/model/names.ts';
 import { readWord } from '../host/files.ts';
 import type { ScrapedTarget } from '../scrape/running-target.ts';
 import type { NodeMetrics } from '../scrape/scraper.ts';

@@ -1,12 +1,12 @@
 // What the collectors of --node-metrics share: the page that they write, and the host that they read.
 import { readFileSync } from 'node:fs';
-import type { Container } from '../../../core/containers/container.ts';
-import type { Millis } from '../../../core/ids.ts';
-import type { IsolatedRead } from '../../stores/isolated-reads.ts';
-import type { KernelClock } from '../../stores/native-functions.ts';
+import type { Container } from '../../../../core/host/containers/container.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import type { IsolatedRead } from '../../../base/stores/disk/isolated-reads.ts';
+import type { KernelClock } from '../../../base/stores/native-functions.ts';
 import type { FreshReads } from './fresh-reads.ts';
 
-export { labelText } from '../../../core/services/page.ts';
+export { labelText } from '../../../../core/host/services/page.ts';
 
 export type SeriesType = 'gauge' | 'counter' | 'untyped';
 

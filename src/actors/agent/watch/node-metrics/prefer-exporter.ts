@@ -1,10 +1,10 @@
 // --prefer-exporter: finds out whether the agent scrapes a node_exporter of its own machine. An agent in a container sees less than that one.
 //
 // Containers have their own names, and clones boot in the same second. So the kernel's count of new processes must agree, too.
-import { remembered } from '../../../core/cached.ts';
-import { AGENT_INFO, BOOT_SLACK_SECONDS } from '../../../core/host-figures/derived.ts';
-import { holdsData } from '../../../core/host-figures/devices.ts';
-import { parseStat } from '../../../core/linux-proc.ts';
+import { remembered } from '../../../../core/base/cached.ts';
+import { AGENT_INFO, BOOT_SLACK_SECONDS } from '../../../../core/data/host-figures/derived.ts';
+import { holdsData } from '../../../../core/data/host-figures/devices.ts';
+import { parseStat } from '../../../../core/data/linux/linux-proc.ts';
 import { readText } from '../host/files.ts';
 import type { ScrapedTarget } from '../scrape/running-target.ts';
 import type { NodeMetrics } from '../scrape/scraper.ts';

@@ -1,8 +1,8 @@
 // The collectors for disks, arrays and the sizes of file systems.
-import { limits } from '../../../core/limits.ts';
-import { parseDiskstats } from '../../../core/linux-proc.ts';
-import { parseMdstat } from '../../../core/linux/arrays.ts';
-import { type ListedMount, parseMounts } from '../../../core/linux/mounts.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { parseDiskstats } from '../../../../core/data/linux/linux-proc.ts';
+import { parseMdstat } from '../../../../core/data/linux/arrays.ts';
+import { type ListedMount, parseMounts } from '../../../../core/data/linux/mounts.ts';
 import { namesIn, readText, readWord } from '../host/files.ts';
 import { ABSENT, type Collector, labelText, mustRead, numberOf, type Page } from './page.ts';
 

@@ -1,8 +1,8 @@
 // The collectors that describe the host and its clock, and the series that an exporter has about itself.
 import { machine } from 'node:os';
-import { cached } from '../../../core/cached.ts';
-import { parseStat } from '../../../core/linux-proc.ts';
-import { parseProcessStat } from '../../../core/programs/process-files.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import { parseStat } from '../../../../core/data/linux/linux-proc.ts';
+import { parseProcessStat } from '../../../../core/host/programs/process-files.ts';
 import { namesIn, readNumber, readPageBytes, readText, readWord } from '../host/files.ts';
 import { readEvery } from '../host/less-often.ts';
 import { readOsRelease } from '../host/system.ts';

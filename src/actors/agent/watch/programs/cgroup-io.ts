@@ -1,11 +1,11 @@
 // Reads how many bytes the units and containers of a host read from its disks and write to them. Only the busiest ones are reported.
 import { existsSync } from 'node:fs';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import type { SteadyCounters } from '../../../core/linux/steady-counters.ts';
-import { type DiskBytes, parseCgroupIo } from '../../../core/programs/process-files.ts';
-import type { Place } from '../../../core/programs/program.ts';
-import { ShortList } from '../../../core/programs/short-list.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import type { SteadyCounters } from '../../../../core/data/linux/steady-counters.ts';
+import { type DiskBytes, parseCgroupIo } from '../../../../core/host/programs/process-files.ts';
+import type { Place } from '../../../../core/data/model/program.ts';
+import { ShortList } from '../../../../core/host/programs/short-list.ts';
 import { namesIn, readText, readWord } from '../host/files.ts';
 import { readEvery } from '../host/less-often.ts';
 import { countedDisks, diskPath } from '../host/stacking.ts';

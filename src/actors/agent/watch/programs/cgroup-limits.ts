@@ -1,5 +1,5 @@
 // Reads how near a cgroup is to its limits on tasks and memory: TasksMax, MemoryHigh and MemoryMax of a unit.
-import { parseStatValue } from '../../../core/linux-containers.ts';
+import { parseStatValue } from '../../../../core/data/linux/linux-containers.ts';
 import { readNumber, readText } from '../host/files.ts';
 import { TASKS_MIN } from './process-limits.ts';
 

@@ -2,12 +2,12 @@
 //
 // /proc has the length of a queue, but not its limit, and a busy server may have a steady queue, too. So while a queue does not shrink, the
 // agent reads which connections are in it, and measures how long the same one stays.
-import { cached } from '../../../core/cached.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { parseTcpTable } from '../../../core/linux/tcp-table.ts';
-import { sortedLabels } from '../../../core/names.ts';
-import { unlessBusy } from '../../../streams/poll.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { parseTcpTable } from '../../../../core/data/linux/tcp-table.ts';
+import { sortedLabels } from '../../../../core/data/model/names.ts';
+import { unlessBusy } from '../../../../streams/time/poll.ts';
 import { SLOW_MS } from '../host/less-often.ts';
 import { readListenerLines, readTcpTable } from '../host/tcp-table.ts';
 import { type Figure, notableSeries } from '../notable-series.ts';

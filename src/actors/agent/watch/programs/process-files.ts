@@ -1,7 +1,7 @@
 // Reads the files of processes. /proc/PID/stat stays open, which halves the cost of a read.
 import { closeSync, openSync, readSync } from 'node:fs';
-import { limits } from '../../../core/limits.ts';
-import type { ProcessFiles } from '../../../core/programs/process-table.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import type { ProcessFiles } from '../../../../core/host/programs/process-table.ts';
 import { readText, targetOf } from '../host/files.ts';
 import { cgroupsAsOnHost } from '../host/host-root.ts';
 

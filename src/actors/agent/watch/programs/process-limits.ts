@@ -1,7 +1,7 @@
 // Reads what /proc tells any user about the limits of one process, and whether it makes progress.
 import { statSync } from 'node:fs';
-import type { Millis } from '../../../core/ids.ts';
-import type { ProcessStat } from '../../../core/programs/process-files.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import type { ProcessStat } from '../../../../core/host/programs/process-files.ts';
 import { namesIn, readText, readWord } from '../host/files.ts';
 
 /** A process with lower limits has locked itself in on purpose, as parts of OpenSSH do. */

@@ -1,13 +1,13 @@
-// Measures the busiest programs of this host. The arithmetic is in core/programs. Command lines are never read, because they hold passwords.
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import type { KernelStat } from '../../../core/linux-proc.ts';
-import type { Memory } from '../../../core/linux/memory.ts';
-import type { SteadyCounters } from '../../../core/linux/steady-counters.ts';
-import { BusiestPrograms, type ProgramUsage } from '../../../core/programs/busiest.ts';
-import type { DiskBytes, OwnerCgroup } from '../../../core/programs/process-files.ts';
-import { type Identity, ProcessTable } from '../../../core/programs/process-table.ts';
-import { CONTAINER_NAME, OTHER, type Place, programLabels, UNIT_NAME } from '../../../core/programs/program.ts';
+// Measures the busiest programs of this host. The arithmetic is in core/host/programs. Command lines are never read, because they hold passwords.
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import type { KernelStat } from '../../../../core/data/linux/linux-proc.ts';
+import type { Memory } from '../../../../core/data/linux/memory.ts';
+import type { SteadyCounters } from '../../../../core/data/linux/steady-counters.ts';
+import { BusiestPrograms, type ProgramUsage } from '../../../../core/host/programs/busiest.ts';
+import type { DiskBytes, OwnerCgroup } from '../../../../core/host/programs/process-files.ts';
+import { type Identity, ProcessTable } from '../../../../core/host/programs/process-table.ts';
+import { CONTAINER_NAME, OTHER, type Place, programLabels, UNIT_NAME } from '../../../../core/data/model/program.ts';
 import { type ContainerNames, SHORT_ID } from '../host/container-names.ts';
 import { readPageBytes, readText } from '../host/files.ts';
 import { type PlacedCgroup, type PlaceIo, watchCgroupIo } from './cgroup-io.ts';

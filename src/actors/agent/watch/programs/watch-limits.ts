@@ -1,15 +1,15 @@
 // Finds the programs that are near a limit of their own, or stand still. The limits of a container's cgroup belong to ../containers.
 import { existsSync } from 'node:fs';
-import { cached } from '../../../core/cached.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { sortedLabels } from '../../../core/names.ts';
-import type { ProcessStat } from '../../../core/programs/process-files.ts';
-import type { Identity, KnownProcess, ProcessFiles, ProcessTable } from '../../../core/programs/process-table.ts';
-import { UNIT_NAME } from '../../../core/programs/program.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { sortedLabels } from '../../../../core/data/model/names.ts';
+import type { ProcessStat } from '../../../../core/host/programs/process-files.ts';
+import type { Identity, KnownProcess, ProcessFiles, ProcessTable } from '../../../../core/host/programs/process-table.ts';
+import { UNIT_NAME } from '../../../../core/data/model/program.ts';
 import { readEvery, SLOW_MS } from '../host/less-often.ts';
 import { type Figure, notableSeries } from '../notable-series.ts';
-import { labelSets, NO_LABELS } from '../sample-builder.ts';
+import { labelSets, NO_LABELS } from '../../sample-builder.ts';
 import type { Watcher } from '../watcher.ts';
 import { readMemoryShare, readTaskUse, type TaskUse } from './cgroup-limits.ts';
 import { watchListenQueues } from './listen-queues.ts';

@@ -1,8 +1,8 @@
 // Joins the jobs of the file with those that its section `kubernetes` finds. The code for these is loaded on demand.
-import { describeError } from '../../../core/errors.ts';
-import type { MonitorJobs } from '../../../core/kubernetes/monitors/jobs.ts';
-import type { Config } from '../../../core/scrape-targets/config.ts';
-import type { Job } from '../../../core/scrape-targets/job.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import type { MonitorJobs } from '../../../../core/host/kubernetes/monitors/jobs.ts';
+import type { Config } from '../../../../core/host/scrape-targets/config.ts';
+import type { Job } from '../../../../core/host/scrape-targets/job.ts';
 import type { ConfigPorts } from './config-ports.ts';
 import { md5 } from './load-config.ts';
 

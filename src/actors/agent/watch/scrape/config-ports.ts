@@ -1,9 +1,9 @@
 // What --scrape-config needs of the world. transports/scrape-world.ts has the real files and DNS; tests have them in memory.
-import type { Millis } from '../../../core/ids.ts';
-import type { DnsRecord } from '../../../core/scrape-targets/found-targets.ts';
-import type { DnsType } from '../../../core/scrape-targets/source-settings.ts';
-import type { FoundTarget } from '../../../core/scrape-targets/target-state.ts';
-import type { Clock } from '../../../streams/clock.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import type { DnsRecord } from '../../../../core/host/scrape-targets/found-targets.ts';
+import type { DnsType } from '../../../../core/host/scrape-targets/source-settings.ts';
+import type { FoundTarget } from '../../../../core/host/scrape-targets/target-state.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
 
 export interface ConfigFiles {
   /** Throws an error that names the file. */

@@ -6,21 +6,21 @@
 //   1. A file with an error changes nothing: the last good one goes on.
 //   2. A job or a source whose settings stay the same is not started again.
 //   3. A job keeps its targets until all its new sources have answered or failed, so a reload writes no needless stale markers.
-import { cached } from '../../../core/cached.ts';
-import { describeError } from '../../../core/errors.ts';
-import { limits } from '../../../core/limits.ts';
-import { findingText } from '../../../core/scrape-targets/config-fields.ts';
-import type { Config } from '../../../core/scrape-targets/config.ts';
-import { type JobTargets, type Relabelled, targetsOfJob } from '../../../core/scrape-targets/job-targets.ts';
-import type { Job } from '../../../core/scrape-targets/job.ts';
-import { scrapeOnce } from '../../../core/scrape-targets/scrape-once.ts';
-import type { DroppedTarget, TargetLabels } from '../../../core/scrape-targets/target-state.ts';
-import type { JobTarget } from '../../../core/scrape-targets/target.ts';
-import { countText } from '../../../core/units.ts';
-import { repeat } from '../../../streams/repeat.ts';
-import { runWork } from '../../../streams/run-work.ts';
-import { sleep } from '../../../streams/sleep.ts';
-import { createProblemLog } from '../problem-log.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { findingText } from '../../../../core/host/scrape-targets/config-fields.ts';
+import type { Config } from '../../../../core/host/scrape-targets/config.ts';
+import { type JobTargets, type Relabelled, targetsOfJob } from '../../../../core/host/scrape-targets/job-targets.ts';
+import type { Job } from '../../../../core/host/scrape-targets/job.ts';
+import { scrapeOnce } from '../../../../core/host/scrape-targets/scrape-once.ts';
+import type { DroppedTarget, TargetLabels } from '../../../../core/host/scrape-targets/target-state.ts';
+import type { JobTarget } from '../../../../core/host/scrape-targets/target.ts';
+import { countText } from '../../../../core/base/text/units.ts';
+import { repeat } from '../../../../streams/time/repeat.ts';
+import { runWork } from '../../../../streams/run-work.ts';
+import { sleep } from '../../../../streams/time/sleep.ts';
+import { createProblemLog } from '../../../../streams/problem-log.ts';
 import { createClusterJobs } from './cluster-jobs.ts';
 import type { ConfigPorts, Found } from './config-ports.ts';
 import { createHttpAccess, type HttpAccess } from './http-access.ts';

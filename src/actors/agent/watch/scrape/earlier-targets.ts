@@ -1,9 +1,9 @@
 // Remembers the targets of the agent's own flags from one run to the next. A flag is switched off by a restart. If the `up` of its target got
 // no stale marker then, the brokers would raise `job-silent`.
-import type { Millis } from '../../../core/ids.ts';
-import type { Labels } from '../../../core/labels.ts';
-import { sameLabels } from '../../../core/names.ts';
-import type { Clock, Timer } from '../../../streams/clock.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import type { Labels } from '../../../../core/data/model/labels.ts';
+import { sameLabels } from '../../../../core/data/model/names.ts';
+import type { Clock, Timer } from '../../../../streams/time/clock.ts';
 import { ANY_BOOT, type CounterFile } from '../host/counter-file.ts';
 
 /** Services and the page of the disks become targets shortly after the start. */

@@ -1,18 +1,18 @@
 // Makes the requests of a job or of a source of targets, with its login, certificates and proxy. Files with secrets are read again every few
 // seconds, because other programs replace them.
-import { limits } from '../../../core/limits.ts';
+import { limits } from '../../../../core/base/limits.ts';
 import {
   type Connection,
   type HttpSettings,
   type OAuth2,
   proxyFor,
   type Secret,
-} from '../../../core/scrape-targets/http-settings.ts';
-import { isObject } from '../../../core/is-object.ts';
-import { jsonCommentAt } from '../../../core/json-comments.ts';
-import { sizeText } from '../../../core/units.ts';
-import { describeError } from '../../../core/errors.ts';
-import type { Millis } from '../../../core/ids.ts';
+} from '../../../../core/host/scrape-targets/http-settings.ts';
+import { isObject } from '../../../../core/base/is-object.ts';
+import { jsonCommentAt } from '../../../../core/base/text/json-comments.ts';
+import { sizeText } from '../../../../core/base/text/units.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
 import type { ConfigPorts, PageOptions } from './config-ports.ts';
 
 export type HttpPorts = Pick<ConfigPorts, 'clock' | 'files' | 'environment' | 'fetchPage'>;

@@ -1,11 +1,11 @@
 // Reads prometheus.yml and the files of its `scrape_config_files`. It connects to nothing.
 import { createHash } from 'node:crypto';
 import { dirname, join, resolve } from 'node:path';
-import { describeError } from '../../../core/errors.ts';
-import type { ConfigDocument, Finding, Place } from '../../../core/scrape-targets/config-fields.ts';
-import { type Config, type ConfigContext, readConfig, withJobFile } from '../../../core/scrape-targets/config.ts';
-import { wildcardPattern } from '../../../core/scrape-targets/wildcards.ts';
-import { readDocuments } from '../../stores/yaml-documents.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import type { ConfigDocument, Finding, Place } from '../../../../core/host/scrape-targets/config-fields.ts';
+import { type Config, type ConfigContext, readConfig, withJobFile } from '../../../../core/host/scrape-targets/config.ts';
+import { wildcardPattern } from '../../../../core/host/scrape-targets/wildcards.ts';
+import { readDocuments } from '../../../base/stores/yaml-documents.ts';
 import type { ConfigFile, ConfigFiles } from './config-ports.ts';
 
 /** For each path, its text, or the reason why it cannot be read. */

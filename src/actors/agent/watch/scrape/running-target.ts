@@ -5,20 +5,20 @@
 //   2. A target has one scrape at a time. If that is slower than the interval, the target is asked less often.
 //   3. Only `end` writes markers for all series, and only if this agent owns the target.
 import SnappyJS from 'snappyjs';
-import { describeError } from '../../../core/errors.ts';
-import { hash32 } from '../../../core/hash.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { KnownSeries } from '../../../core/protocols/scrape/known-series.ts';
-import { endSeries, Scrape, type ScrapeOptions } from '../../../core/protocols/scrape/scrape.ts';
-import type { Owns, TargetState } from '../../../core/scrape-targets/target-state.ts';
-import type { Target } from '../../../core/scrape-targets/target.ts';
-import { ServiceDown } from '../../../core/services/scrape-error.ts';
-import type { Work } from '../../../core/work.ts';
-import type { Clock, Timer } from '../../../streams/clock.ts';
-import { createPace, type Pace, runPaced } from '../../../streams/run-work.ts';
-import { nativeCompressSnappy } from '../../stores/native-functions.ts';
-import { createProblemLog } from '../problem-log.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import { hash32 } from '../../../../core/base/hash.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { KnownSeries } from '../../../../core/data/protocols/scrape/known-series.ts';
+import { endSeries, Scrape, type ScrapeOptions } from '../../../../core/data/protocols/scrape/scrape.ts';
+import type { Owns, TargetState } from '../../../../core/host/scrape-targets/target-state.ts';
+import type { Target } from '../../../../core/host/scrape-targets/target.ts';
+import { ServiceDown } from '../../../../core/host/services/scrape-error.ts';
+import type { Work } from '../../../../core/base/work.ts';
+import type { Clock, Timer } from '../../../../streams/time/clock.ts';
+import { createPace, type Pace, runPaced } from '../../../../streams/run-work.ts';
+import { nativeCompressSnappy } from '../../../base/stores/native-functions.ts';
+import { createProblemLog } from '../../../../streams/problem-log.ts';
 
 export interface ScrapedTarget extends Target, Pick<ScrapeOptions, 'rules' | 'namesError' | 'isBare' | 'canEnd'> {
   /** Gives the pieces of its page. Throws if it does not respond in time. */

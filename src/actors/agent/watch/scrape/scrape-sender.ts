@@ -6,17 +6,17 @@
 //      different targets are sent together.
 //   3. The first request of a scrape, which has `up`, is stored before the others are sent.
 import { setMaxListeners } from 'node:events';
-import { cached } from '../../../core/cached.ts';
-import { describeError, VedetteError } from '../../../core/errors.ts';
-import type { HostId, Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { vedette } from '../../../core/proto.ts';
-import { backoffDelay } from '../../../streams/backoff.ts';
-import { whenAborted } from '../../../streams/run-work.ts';
-import type { MonitorClient } from '../../api/monitor-client.ts';
-import type { SampleQueue } from '../../stores/queue.ts';
-import type { ReporterPorts } from '../broker-link.ts';
-import { createProblemLog } from '../problem-log.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import { describeError, VedetteError } from '../../../../core/base/errors.ts';
+import type { HostId, Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { vedette } from '../../../../core/data/proto/proto.ts';
+import { backoffDelay } from '../../../../streams/time/backoff.ts';
+import { whenAborted } from '../../../../streams/run-work.ts';
+import type { MonitorClient } from '../../../base/api/monitor-client.ts';
+import type { SampleQueue } from '../../../base/stores/queue/queue.ts';
+import type { ReporterPorts } from '../../link/broker-link.ts';
+import { createProblemLog } from '../../../../streams/problem-log.ts';
 
 export interface ScrapeSenderPorts extends Pick<ReporterPorts, 'agentId' | 'clock' | 'random' | 'warn'> {
   readonly hostId: HostId;

@@ -7,20 +7,20 @@
 // The scrapes have their own queue, so they cannot push the host's rows out. A page is read in pieces and in turns (streams/run-work.ts), so it
 // is never in memory as a whole, and the agent samples on time. An agent without services does not load this folder.
 import { setMaxListeners } from 'node:events';
-import type { Millis } from '../../../core/ids.ts';
-import { instanceName } from '../../../core/instances.ts';
-import type { Labels } from '../../../core/labels.ts';
-import { limits } from '../../../core/limits.ts';
-import { vedette } from '../../../core/proto.ts';
-import { configPage } from '../../../core/scrape-targets/config-series.ts';
-import { secretsHider } from '../../../core/scrape-targets/shown-target.ts';
-import type { ScrapeTargets } from '../../../core/scrape-targets/target-state.ts';
-import { hideSecrets } from '../../../core/secrets.ts';
-import { toUrl } from '../../../core/url.ts';
-import type { AgentScraper } from '../agent.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { instanceName } from '../../../../core/base/instances.ts';
+import type { Labels } from '../../../../core/data/model/labels.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { vedette } from '../../../../core/data/proto/proto.ts';
+import { configPage } from '../../../../core/host/scrape-targets/config-series.ts';
+import { secretsHider } from '../../../../core/host/scrape-targets/shown-target.ts';
+import type { ScrapeTargets } from '../../../../core/host/scrape-targets/target-state.ts';
+import { hideSecrets } from '../../../../core/base/net/secrets.ts';
+import { toUrl } from '../../../../core/base/net/url.ts';
+import type { AgentScraper } from '../../agent.ts';
 import type { CounterFile } from '../host/counter-file.ts';
-import type { Loss } from '../losses.ts';
-import { createProblemLog } from '../problem-log.ts';
+import type { Loss } from '../../losses.ts';
+import { createProblemLog } from '../../../../streams/problem-log.ts';
 import type { ConfigTargets } from './config-targets.ts';
 import { watchEarlierTargets } from './earlier-targets.ts';
 import { RunningTarget, type RunningTargetPorts, type ScrapedTarget } from './running-target.ts';

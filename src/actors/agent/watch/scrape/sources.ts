@@ -1,21 +1,21 @@
-// The sources of targets. A new kind needs its settings (core/scrape-targets/source-settings.ts), and a case in `openSource`.
+// The sources of targets. A new kind needs its settings (core/host/scrape-targets/source-settings.ts), and a case in `openSource`.
 import { isDeepStrictEqual } from 'node:util';
-import { describeError } from '../../../core/errors.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
 import {
   groupsIn,
   targetOfRecord,
   targetsOfDocker,
   targetsOfGroups,
-} from '../../../core/scrape-targets/found-targets.ts';
-import { isLoopbackUrl } from '../../../core/scrape-targets/http-settings.ts';
-import type { DockerSettings, Group, SourceSettings } from '../../../core/scrape-targets/source-settings.ts';
-import { withinSize } from '../../../core/scrape-targets/target-size.ts';
-import { hideSecrets, quotedAddress } from '../../../core/secrets.ts';
-import type { Clock } from '../../../streams/clock.ts';
-import { poll } from '../../../streams/poll.ts';
-import { runWork, whenAborted } from '../../../streams/run-work.ts';
+} from '../../../../core/host/scrape-targets/found-targets.ts';
+import { isLoopbackUrl } from '../../../../core/host/scrape-targets/http-settings.ts';
+import type { DockerSettings, Group, SourceSettings } from '../../../../core/host/scrape-targets/source-settings.ts';
+import { withinSize } from '../../../../core/host/scrape-targets/target-size.ts';
+import { hideSecrets, quotedAddress } from '../../../../core/base/net/secrets.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
+import { poll } from '../../../../streams/time/poll.ts';
+import { runWork, whenAborted } from '../../../../streams/run-work.ts';
 import type { ConfigPorts, Found } from './config-ports.ts';
 import { createHttpAccess, readJson } from './http-access.ts';
 import { fileReader } from './target-files.ts';

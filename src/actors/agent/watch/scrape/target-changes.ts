@@ -1,17 +1,17 @@
 // Remembers what the leader knows of this agent's targets, so that a call has only the changes (targets.proto).
 import { createHash } from 'node:crypto';
-import { cached } from '../../../core/cached.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import type { vedette } from '../../../core/proto.ts';
-import { secretsHider, shownLabels } from '../../../core/scrape-targets/shown-target.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import type { vedette } from '../../../../core/data/proto/proto.ts';
+import { secretsHider, shownLabels } from '../../../../core/host/scrape-targets/shown-target.ts';
 import type {
   DroppedTarget,
   ScrapeTargets,
   TargetLabels,
   TargetState,
-} from '../../../core/scrape-targets/target-state.ts';
-import { cutText } from '../../../core/cut-text.ts';
+} from '../../../../core/host/scrape-targets/target-state.ts';
+import { cutText } from '../../../../core/base/text/cut-text.ts';
 
 export interface Offered {
   readonly id: number;

@@ -1,20 +1,20 @@
 // Reads the files of `file_sd_configs`.
-import { describeError } from '../../../core/errors.ts';
-import { jsonCommentAt, NO_COMMENTS } from '../../../core/json-comments.ts';
-import { limits } from '../../../core/limits.ts';
-import { type ConfigDocument, type Finding, findingText } from '../../../core/scrape-targets/config-fields.ts';
-import { groupsIn, targetsOfGroups } from '../../../core/scrape-targets/found-targets.ts';
-import { smallestFirst } from '../../../core/scrape-targets/job-targets.ts';
-import type { Group } from '../../../core/scrape-targets/source-settings.ts';
-import { withinSize } from '../../../core/scrape-targets/target-size.ts';
-import type { FoundTarget } from '../../../core/scrape-targets/target-state.ts';
-import { sizeText } from '../../../core/units.ts';
-import { each, finish, type Work } from '../../../core/work.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import { jsonCommentAt, NO_COMMENTS } from '../../../../core/base/text/json-comments.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { type ConfigDocument, type Finding, findingText } from '../../../../core/host/scrape-targets/config-fields.ts';
+import { groupsIn, targetsOfGroups } from '../../../../core/host/scrape-targets/found-targets.ts';
+import { smallestFirst } from '../../../../core/host/scrape-targets/job-targets.ts';
+import type { Group } from '../../../../core/host/scrape-targets/source-settings.ts';
+import { withinSize } from '../../../../core/host/scrape-targets/target-size.ts';
+import type { FoundTarget } from '../../../../core/host/scrape-targets/target-state.ts';
+import { sizeText } from '../../../../core/base/text/units.ts';
+import { each, finish, type Work } from '../../../../core/base/work.ts';
 import type { ConfigFiles, Found } from './config-ports.ts';
 import { parseText, readMatching, type Texts } from './load-config.ts';
 
 const { yamlPartSizeMax } = limits.scrape;
-/** Units of work (core/work.ts) to parse a character of YAML, and to read a group. */
+/** Units of work (core/base/work.ts) to parse a character of YAML, and to read a group. */
 const CHARACTER_UNITS = 200;
 const GROUP_UNITS = 500;
 

@@ -1,24 +1,24 @@
 // Tells the leader of the control group this agent's targets, and decides which of them it leaves to the others of its --scrape-group.
 //
 //   leader ◀── changes of targets, last scrapes ── this agent
-//      └────── live peers, and the targets that each lacks ─▶ ranks (core/scrape-targets/owner.ts) ─▶ `owns` of the scraper
+//      └────── live peers, and the targets that each lacks ─▶ ranks (core/host/scrape-targets/owner.ts) ─▶ `owns` of the scraper
 //
 // Invariants
 //   1. The agent scrapes every target, unless the leader has named a live peer that has it and ranks higher. So in doubt two agents scrape
 //      a target. They write the same timestamps, and the brokers keep one sample.
 //   2. While the brokers cannot be reached, nothing moves. If they refuse the calls, the agent scrapes everything.
-import { describeError, type ErrorCode, VedetteError } from '../../../core/errors.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import type { vedette } from '../../../core/proto.ts';
-import { outranks } from '../../../core/scrape-targets/owner.ts';
-import { joinProblems } from '../../../core/scrape-targets/problem-lines.ts';
-import type { Owns, ScrapeTargets, TargetState } from '../../../core/scrape-targets/target-state.ts';
-import type { Timer } from '../../../streams/clock.ts';
-import type { MonitorClient } from '../../api/monitor-client.ts';
-import type { AgentScraper } from '../agent.ts';
-import { type AnyBrokerPorts, createAnyBroker } from '../any-broker.ts';
-import { createProblemLog } from '../problem-log.ts';
+import { describeError, type ErrorCode, VedetteError } from '../../../../core/base/errors.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import type { vedette } from '../../../../core/data/proto/proto.ts';
+import { outranks } from '../../../../core/host/scrape-targets/owner.ts';
+import { joinProblems } from '../../../../core/host/scrape-targets/problem-lines.ts';
+import type { Owns, ScrapeTargets, TargetState } from '../../../../core/host/scrape-targets/target-state.ts';
+import type { Timer } from '../../../../streams/time/clock.ts';
+import type { MonitorClient } from '../../../base/api/monitor-client.ts';
+import type { AgentScraper } from '../../agent.ts';
+import { type AnyBrokerPorts, createAnyBroker } from '../../link/any-broker.ts';
+import { createProblemLog } from '../../../../streams/problem-log.ts';
 import type { ScrapeSenderPorts } from './scrape-sender.ts';
 import { TargetChanges } from './target-changes.ts';
 

@@ -3,16 +3,16 @@
 import { constants } from 'node:fs';
 import { open, readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { decodeText } from '../../../core/decode-text.ts';
-import { describeError } from '../../../core/errors.ts';
-import { limits } from '../../../core/limits.ts';
-import { readSample, readSeries } from '../../../core/protocols/scrape/exposition.ts';
-import { sizeText } from '../../../core/units.ts';
-import { each, type Work } from '../../../core/work.ts';
-import { type Pace, runPaced } from '../../../streams/run-work.ts';
+import { decodeText } from '../../../../core/base/text/decode-text.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { readSample, readSeries } from '../../../../core/data/protocols/scrape/exposition.ts';
+import { sizeText } from '../../../../core/base/text/units.ts';
+import { each, type Work } from '../../../../core/base/work.ts';
+import { type Pace, runPaced } from '../../../../streams/run-work.ts';
 
 const { textfileBytesMax } = limits.scrape;
-/** Units of work (core/work.ts) to check a line. */
+/** Units of work (core/base/work.ts) to check a line. */
 const LINE_UNITS = 2_000;
 
 /** Returns a function that gives the pieces of the page. @param report takes the problems of each reading, or ''. */

@@ -1,10 +1,10 @@
 // Runs the commands of --scripts, each at its own interval, and makes a page of metrics from their last results.
 //
 // Invariant: a script has one process at a time. One that does not end when it is killed, as on a dead NFS mount, is not started again.
-import { describeError, unavailable } from '../../../core/errors.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { objectOf } from '../../../core/loose-json.ts';
+import { describeError, unavailable } from '../../../../core/base/errors.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { objectOf } from '../../../../core/base/text/loose-json.ts';
 import {
   addFigure,
   addVerdict,
@@ -17,14 +17,14 @@ import {
   unknownResult,
   UnsafeProgram,
   type Verdict,
-} from '../../../core/scripts/results.ts';
-import type { Script } from '../../../core/scripts/script-file.ts';
-import { Page } from '../../../core/services/page.ts';
-import { durationText, sizeText } from '../../../core/units.ts';
-import type { Clock } from '../../../streams/clock.ts';
-import { withDeadline } from '../../../streams/run-work.ts';
+} from '../../../../core/host/scripts/results.ts';
+import type { Script } from '../../../../core/host/scripts/script-file.ts';
+import { Page } from '../../../../core/host/services/page.ts';
+import { durationText, sizeText } from '../../../../core/base/text/units.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
+import { withDeadline } from '../../../../streams/run-work.ts';
 import { ANY_BOOT, type CounterFile } from '../host/counter-file.ts';
-import { createProblemLog } from '../problem-log.ts';
+import { createProblemLog } from '../../../../streams/problem-log.ts';
 
 export interface ScriptPorts {
   readonly clock: Clock;

@@ -2,13 +2,13 @@
 //
 // Once a service has been read, its password goes to no server of another user. The owner is looked up before each connection.
 import { existsSync } from 'node:fs';
-import { cached } from '../../../core/cached.ts';
-import { describeError } from '../../../core/errors.ts';
-import type { PageAddress } from '../../../core/services/nginx-pages.ts';
-import { shellWord } from '../../../core/services/shell.ts';
-import type { Clock } from '../../../streams/clock.ts';
-import { readUserFile } from '../../stores/user-file.ts';
-import { createProblemLog } from '../problem-log.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import type { PageAddress } from '../../../../core/host/services/nginx-pages.ts';
+import { shellWord } from '../../../../core/host/services/shell.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
+import { readUserFile } from '../../../base/stores/user-file.ts';
+import { createProblemLog } from '../../../../streams/problem-log.ts';
 import { findMountpoint } from './mountpoint.ts';
 import { idOf, logNameOf, type PlannedService } from './plan.ts';
 import { type Access, type Found, type Network, Refusal } from './reader.ts';

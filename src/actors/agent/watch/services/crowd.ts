@@ -1,7 +1,7 @@
 // Tells from the host's sockets when a server may be full, so that the probe which proves it can be rare.
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { countClients, parseListeners } from '../../../core/services/listeners.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { countClients, parseListeners } from '../../../../core/host/services/listeners.ts';
 import { readText } from '../host/files.ts';
 import { readTcpTable } from '../host/tcp-table.ts';
 import type { Found } from './reader.ts';

@@ -1,8 +1,8 @@
 // Follows what has left the host: servers that the agent only lists, and containers.
-import { lastingName } from '../../../core/containers/container.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import type { HostService } from '../../../core/services/host-service.ts';
+import { lastingName } from '../../../../core/host/containers/container.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import type { HostService } from '../../../../core/data/model/host-service.ts';
 import type { ListContainers } from '../host/container-names.ts';
 import type { PlannedService, RememberedService } from './plan.ts';
 

@@ -1,7 +1,7 @@
 // Passes on the page of an exporter. Many exporters hang or end together with their server. That is one outage, and it is the server's.
 // Others read the wrong program, or a cache. So the agent probes the server, and sets their `up` metric to 0 while it is down.
-import { limits } from '../../../core/limits.ts';
-import { ServiceDown } from '../../../core/services/scrape-error.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { ServiceDown } from '../../../../core/host/services/scrape-error.ts';
 import { isSuspended } from './host-signs.ts';
 import type { PlannedService } from './plan.ts';
 import { Prober, type ProberPorts } from './prober.ts';

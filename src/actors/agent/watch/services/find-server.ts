@@ -1,5 +1,5 @@
 // Finds where a program without a reader takes its clients. /proc hides the sockets of other users, so this goes by units, users and ports.
-import { addressOf, type Listener, type ServiceProcess } from '../../../core/services/listeners.ts';
+import { addressOf, type Listener, type ServiceProcess } from '../../../../core/host/services/listeners.ts';
 import type { Found, HostView, KnownService } from './reader.ts';
 
 /** sshd shares its user, and sometimes its unit, with the servers that root starts by hand. */

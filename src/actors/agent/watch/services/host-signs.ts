@@ -1,7 +1,7 @@
 // What /proc tells any user about the health of a server.
 import { statSync } from 'node:fs';
-import { limits } from '../../../core/limits.ts';
-import { addressOf, parseWaitingPaths } from '../../../core/services/listeners.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { addressOf, parseWaitingPaths } from '../../../../core/host/services/listeners.ts';
 import { readText } from '../host/files.ts';
 import { readListeners } from './scan-host.ts';
 

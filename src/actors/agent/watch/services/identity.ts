@@ -1,5 +1,5 @@
 // Tells which remembered service a found server is. The port names a service, but a server may have none, or move to another.
-import type { Millis } from '../../../core/ids.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
 import type { RememberedService } from './plan.ts';
 import type { FoundService } from './scan-host.ts';
 

@@ -1,5 +1,5 @@
 // The services that an agent knows: those of the files in services/, and their exporters.
-import { FOUND_BY } from '../../../../gen/services/agent.ts';
+import { FOUND_BY } from '../../../../../gen/services/agent.ts';
 import type { KnownService, Reader } from './reader.ts';
 
 interface ServiceFile extends Omit<KnownService, 'exporter'> {

@@ -1,7 +1,7 @@
 // Tells which user has a port or a socket of this host.
 import { statSync } from 'node:fs';
-import { isLoopbackHost } from '../../../core/services/listeners.ts';
-import { endpointOf } from '../../../core/services/settings.ts';
+import { isLoopbackHost } from '../../../../core/host/services/listeners.ts';
+import { endpointOf } from '../../../../core/host/services/settings.ts';
 import { readListeners, userName } from './scan-host.ts';
 
 export function uidOfFile(path: string): number | undefined {

@@ -1,7 +1,7 @@
 // Decides what happens to each service, from what was found, what is remembered, the user's settings, and what is scraped already.
-import { limits } from '../../../core/limits.ts';
-import type { RunsIn } from '../../../core/services/host-service.ts';
-import { endpointOf, type ServiceSettings } from '../../../core/services/settings.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import type { RunsIn } from '../../../../core/data/model/host-service.ts';
+import { endpointOf, type ServiceSettings } from '../../../../core/host/services/settings.ts';
 import { isSuccessor, type Sighting, type Sightings } from './identity.ts';
 import type { Found, KnownService } from './reader.ts';
 import type { FoundService } from './scan-host.ts';

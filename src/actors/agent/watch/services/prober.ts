@@ -3,9 +3,9 @@
 // Invariants
 //   1. Silence is never a sign of life. If the probes know none of a server's answers, /proc decides.
 //   2. A probe that the server may log, or that holds several connections, is sent rarely, unless /proc shows a reason.
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { type Probe, type Verdict, type Way, waysOf } from '../../../core/services/probe.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { type Probe, type Verdict, type Way, waysOf } from '../../../../core/host/services/probe.ts';
 import { Crowd } from './crowd.ts';
 import { activityOf, hasWaitingClients, isSuspended } from './host-signs.ts';
 import type { Found } from './reader.ts';

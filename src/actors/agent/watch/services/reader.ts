@@ -1,13 +1,13 @@
 // What a file of readers/ exports, and what it is given.
 import type { Duplex } from 'node:stream';
-import type { Millis } from '../../../core/ids.ts';
-import type { Labels } from '../../../core/labels.ts';
-import type { PortUnits } from '../../../core/services/host-service.ts';
-import type { Listener, ServiceProcess } from '../../../core/services/listeners.ts';
-import type { PageAddress } from '../../../core/services/nginx-pages.ts';
-import { Page } from '../../../core/services/page.ts';
-import type { Probe, Way } from '../../../core/services/probe.ts';
-import type { NamedService, ServiceSettings } from '../../../core/services/settings.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import type { Labels } from '../../../../core/data/model/labels.ts';
+import type { PortUnits } from '../../../../core/data/model/host-service.ts';
+import type { Listener, ServiceProcess } from '../../../../core/host/services/listeners.ts';
+import type { PageAddress } from '../../../../core/host/services/nginx-pages.ts';
+import { Page } from '../../../../core/host/services/page.ts';
+import type { Probe, Way } from '../../../../core/host/services/probe.ts';
+import type { NamedService, ServiceSettings } from '../../../../core/host/services/settings.ts';
 import type { NginxMaster } from './readers/nginx-workers.ts';
 import type { Outcome } from './send-probe.ts';
 

@@ -8,19 +8,19 @@
 //   1. A service has no series before the agent has seen it work. Afterwards, a failure sets its own `up` metric to 0. The job's `up` is 0 only if
 //      a page of metrics cannot be fetched. A server that is full is up, and has the series that say why it refuses.
 //   2. The agent connects only while the service listens, because another program may take its port.
-import { describeError } from '../../../core/errors.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { instanceName } from '../../../core/instances.ts';
-import { limits } from '../../../core/limits.ts';
-import type { HostService } from '../../../core/services/host-service.ts';
-import { ServiceDown } from '../../../core/services/scrape-error.ts';
-import { endsOf, troublesIn } from '../../../core/services/trouble-series.ts';
-import { type ReadFailure, type ServiceEffect, type ServiceEvent, serviceMachine } from '../../../machines/service.ts';
-import type { Inspector } from '../../../streams/inspector.ts';
-import { unlessBusy } from '../../../streams/poll.ts';
-import { runMachine, type Running, type Untimed } from '../../../streams/run-machine.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { instanceName } from '../../../../core/base/instances.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import type { HostService } from '../../../../core/data/model/host-service.ts';
+import { ServiceDown } from '../../../../core/host/services/scrape-error.ts';
+import { endsOf, troublesIn } from '../../../../core/host/services/trouble-series.ts';
+import { type ReadFailure, type ServiceEffect, type ServiceEvent, serviceMachine } from '../../../../machines/service.ts';
+import type { Inspector } from '../../../../streams/charts/inspector.ts';
+import { unlessBusy } from '../../../../streams/time/poll.ts';
+import { runMachine, type Running, type Untimed } from '../../../../streams/charts/run-machine.ts';
 import { readText } from '../host/files.ts';
-import { createProblemLog } from '../problem-log.ts';
+import { createProblemLog } from '../../../../streams/problem-log.ts';
 import type { ScrapedTarget } from '../scrape/running-target.ts';
 import { type AccessPorts, ServiceAccess } from './access.ts';
 import { ExporterPage } from './exporter-page.ts';

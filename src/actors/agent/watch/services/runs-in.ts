@@ -1,10 +1,10 @@
 // Tells in which systemd unit or container a service runs, so that their alerts and its own can be told as one.
-import { cached } from '../../../core/cached.ts';
-import { lastingName } from '../../../core/containers/container.ts';
-import { parseOwnerCgroup } from '../../../core/programs/process-files.ts';
-import { systemUnitOf } from '../../../core/programs/units.ts';
-import type { RunsIn } from '../../../core/services/host-service.ts';
-import type { ServiceProcess } from '../../../core/services/listeners.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import { lastingName } from '../../../../core/host/containers/container.ts';
+import { parseOwnerCgroup } from '../../../../core/host/programs/process-files.ts';
+import { systemUnitOf } from '../../../../core/host/programs/units.ts';
+import type { RunsIn } from '../../../../core/data/model/host-service.ts';
+import type { ServiceProcess } from '../../../../core/host/services/listeners.ts';
 import { type ListContainers, SHORT_ID } from '../host/container-names.ts';
 import { readText } from '../host/files.ts';
 import type { Found } from './reader.ts';

@@ -1,19 +1,19 @@
 // Tells from /proc which known services listen on this host. It connects to nothing.
 import { statSync } from 'node:fs';
 import { basename } from 'node:path';
-import { cached } from '../../../core/cached.ts';
-import { limits } from '../../../core/limits.ts';
-import { parseOwnerCgroup } from '../../../core/programs/process-files.ts';
-import { systemUnitOf } from '../../../core/programs/units.ts';
-import type { PortUnits, RunsIn } from '../../../core/services/host-service.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { parseOwnerCgroup } from '../../../../core/host/programs/process-files.ts';
+import { systemUnitOf } from '../../../../core/host/programs/units.ts';
+import type { PortUnits, RunsIn } from '../../../../core/data/model/host-service.ts';
 import {
   type Listener,
   parseListeners,
   parseSocketPaths,
   type ServiceProcess,
-} from '../../../core/services/listeners.ts';
-import { each } from '../../../core/work.ts';
-import { type Pace, runPaced } from '../../../streams/run-work.ts';
+} from '../../../../core/host/services/listeners.ts';
+import { each } from '../../../../core/base/work.ts';
+import { type Pace, runPaced } from '../../../../streams/run-work.ts';
 import type { ListContainers } from '../host/container-names.ts';
 import { namesIn, readText, readWord, targetOf } from '../host/files.ts';
 import { readListenerLines } from '../host/tcp-table.ts';
@@ -29,7 +29,7 @@ export interface FoundService extends Found {
 const NAME_LENGTH = 15;
 /** Java names its main class after all its options. */
 const TITLE_LENGTH = 16_384;
-/** Units of work (core/work.ts) to look at a process. */
+/** Units of work (core/base/work.ts) to look at a process. */
 const PROCESS_UNITS = 2_000;
 const { processesMax, descriptorsMax } = limits.services;
 

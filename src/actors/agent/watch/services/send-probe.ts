@@ -1,12 +1,12 @@
 // Sends one probe to a server.
 import { setMaxListeners } from 'node:events';
 import type { Duplex } from 'node:stream';
-import { describeError } from '../../../core/errors.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { type Verdict, verdictOf, type Way } from '../../../core/services/probe.ts';
-import type { Clock } from '../../../streams/clock.ts';
-import { whenAborted } from '../../../streams/run-work.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { type Verdict, verdictOf, type Way } from '../../../../core/host/services/probe.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
+import { whenAborted } from '../../../../streams/run-work.ts';
 import { isClosedUnread, type Network } from './reader.ts';
 
 export interface ProbePorts extends Pick<Network, 'connect'> {

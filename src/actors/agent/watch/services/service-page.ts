@@ -1,6 +1,6 @@
 // Gets the page of a service over HTTP, and tells a refusal from a server that is busy or down.
-import { describeError } from '../../../core/errors.ts';
-import type { PageAddress } from '../../../core/services/nginx-pages.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import type { PageAddress } from '../../../../core/host/services/nginx-pages.ts';
 import { Busy, type HttpAccess, type Network, Refusal } from './reader.ts';
 
 export async function* servicePage(

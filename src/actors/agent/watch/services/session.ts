@@ -1,7 +1,7 @@
 // Keeps the connection of a reader to one server, and gives each reading its time limit.
-import { limits } from '../../../core/limits.ts';
-import type { Clock } from '../../../streams/clock.ts';
-import { whenAborted } from '../../../streams/run-work.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
+import { whenAborted } from '../../../../streams/run-work.ts';
 import type { ServiceAccess } from './access.ts';
 import { Busy, type Found, Full, type KnownService, type Reader, Recovering, Refusal } from './reader.ts';
 import { readerOf } from './scan-host.ts';

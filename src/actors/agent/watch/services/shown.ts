@@ -1,7 +1,7 @@
 // Says how a running service stands in the list of its host.
 import type { SnapshotFrom } from 'xstate';
-import type { HostService } from '../../../core/services/host-service.ts';
-import type { serviceMachine } from '../../../machines/service.ts';
+import type { HostService } from '../../../../core/data/model/host-service.ts';
+import type { serviceMachine } from '../../../../machines/service.ts';
 import type { PlannedService } from './plan.ts';
 
 export type ServiceSnapshot = SnapshotFrom<typeof serviceMachine>;

@@ -5,19 +5,19 @@
 //   --service ─────┘                  └▶ targets ─▶ scraper
 //
 // Each round reads only the listeners. The processes are read when these have changed, and now and then.
-import { describeError } from '../../../core/errors.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import type { Forgetting, HostService, PortUnits } from '../../../core/services/host-service.ts';
-import { endpointOf, type ServiceSettings } from '../../../core/services/settings.ts';
-import { keepClosedPorts, parsePortUnits, SS_ARGUMENTS } from '../../../core/systemd/port-units.ts';
-import { isUrl, toUrl } from '../../../core/url.ts';
-import { poll } from '../../../streams/poll.ts';
-import { alignedDelay } from '../../../streams/repeat.ts';
-import { createPace } from '../../../streams/run-work.ts';
-import type { AgentServices } from '../agent.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import type { Forgetting, HostService, PortUnits } from '../../../../core/data/model/host-service.ts';
+import { endpointOf, type ServiceSettings } from '../../../../core/host/services/settings.ts';
+import { keepClosedPorts, parsePortUnits, SS_ARGUMENTS } from '../../../../core/host/systemd/port-units.ts';
+import { isUrl, toUrl } from '../../../../core/base/net/url.ts';
+import { poll } from '../../../../streams/time/poll.ts';
+import { alignedDelay } from '../../../../streams/time/repeat.ts';
+import { createPace } from '../../../../streams/run-work.ts';
+import type { AgentServices } from '../../agent.ts';
 import type { ListContainers } from '../host/container-names.ts';
-import { createProblemLog } from '../problem-log.ts';
+import { createProblemLog } from '../../../../streams/problem-log.ts';
 import type { FoundTargets } from '../scrape/scraper.ts';
 import { Departures } from './departures.ts';
 import { identified, Sightings } from './identity.ts';

@@ -1,12 +1,12 @@
 // Turns the counts of access logs into the series of each site, and judges them slot by slot.
-import { cached } from '../../../core/cached.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import type { Totals } from '../../../core/log-counts.ts';
-import { sortedLabels } from '../../../core/names.ts';
-import { HARMS, isTrouble, judgeSlot, type Judgment, NEW_JUDGMENT } from '../../../core/sites/harm-judge.ts';
-import type { RequestCounts } from '../../../core/sites/request-counter.ts';
-import type { Harm, Tally } from '../../../core/sites/site-tally.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import type { Totals } from '../../../../core/host/log-counts.ts';
+import { sortedLabels } from '../../../../core/data/model/names.ts';
+import { HARMS, isTrouble, judgeSlot, type Judgment, NEW_JUDGMENT } from '../../../../core/host/sites/harm-judge.ts';
+import type { RequestCounts } from '../../../../core/host/sites/request-counter.ts';
+import type { Harm, Tally } from '../../../../core/host/sites/site-tally.ts';
 import { type CounterFile, restored, savedIn } from '../host/counter-file.ts';
 import { type Figure, notableSeries } from '../notable-series.ts';
 import type { Watcher } from '../watcher.ts';

@@ -1,6 +1,6 @@
 // Reads which services run, without asking systemd. It keeps a link for each in /run/systemd/units, for journald, since version 236.
 import { lstatSync } from 'node:fs';
-import type { Millis } from '../../../core/ids.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
 import { namesIn, targetOf } from '../host/files.ts';
 
 const PREFIX = 'invocation:';

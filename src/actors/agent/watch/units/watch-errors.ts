@@ -1,17 +1,17 @@
 // With --journal: counts the errors that each service logs, and finds those that suddenly log many. No line reaches the agent, only its unit.
 //
 // What a program prints has the priority `info`, whatever it says. So a second `journalctl` searches the other lines for the usual words.
-import { cached } from '../../../core/cached.ts';
-import { describeError } from '../../../core/errors.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { lastingUnit } from '../../../core/programs/units.ts';
-import { ErrorSurge, type SavedSurge } from '../../../core/systemd/error-surge.ts';
-import type { Clock } from '../../../streams/clock.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { lastingUnit } from '../../../../core/host/programs/units.ts';
+import { ErrorSurge, type SavedSurge } from '../../../../core/host/systemd/error-surge.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
 import type { CounterFile } from '../host/counter-file.ts';
 import { notableSeries } from '../notable-series.ts';
-import { createProblemLog } from '../problem-log.ts';
-import { labelSets } from '../sample-builder.ts';
+import { createProblemLog } from '../../../../streams/problem-log.ts';
+import { labelSets } from '../../sample-builder.ts';
 import type { Watcher } from '../watcher.ts';
 import { runningServices, runOf } from './runs.ts';
 

@@ -1,22 +1,22 @@
-// Watches the units of systemd: which have failed, restart in a loop, hang, or lack a dependency. core/systemd has the judgements.
+// Watches the units of systemd: which have failed, restart in a loop, hang, or lack a dependency. core/host/systemd has the judgements.
 //
 // Each question starts a process. So the agent asks seldom, and sooner only after a unit has started or stopped (runs.ts).
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { lastingUnit } from '../../../core/programs/units.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { lastingUnit } from '../../../../core/host/programs/units.ts';
 import {
   isHealthCheck,
   type ListedUnit,
   parseUnitList,
   parseUnitStates,
   PROPERTIES,
-} from '../../../core/systemd/unit-state.ts';
-import { type UnitProblem, UnitTable } from '../../../core/systemd/unit-table.ts';
+} from '../../../../core/host/systemd/unit-state.ts';
+import { type UnitProblem, UnitTable } from '../../../../core/host/systemd/unit-table.ts';
 import { bootIdOf } from '../changes/finder.ts';
 import type { CounterFile } from '../host/counter-file.ts';
 import { KEPT_MS } from '../host/less-often.ts';
 import { type Figure, notableSeries } from '../notable-series.ts';
-import { labelSets, NO_LABELS } from '../sample-builder.ts';
+import { labelSets, NO_LABELS } from '../../sample-builder.ts';
 import type { Watcher } from '../watcher.ts';
 import { lastChangeOfRuns, runningServices, runOf } from './runs.ts';
 

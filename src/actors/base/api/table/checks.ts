@@ -1,5 +1,5 @@
 // The routes for checks of services and jobs.
-import { limits } from '../../../core/limits.ts';
+import { limits } from '../../../../core/base/limits.ts';
 import { documentEntries } from './document-entries.ts';
 import type { Entries } from './entry.ts';
 

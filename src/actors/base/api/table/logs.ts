@@ -1,5 +1,5 @@
 // The route for searches in the logs of hosts.
-import { limits } from '../../../core/limits.ts';
+import { limits } from '../../../../core/base/limits.ts';
 import type { Entries } from './entry.ts';
 
 const TIME = 'Milliseconds since 1970, an RFC 3339 time, or a duration before now such as `-5m`.';

@@ -1,22 +1,22 @@
 // The schemas of all bodies and answers, by name. This file loads zod: import it for types only, or with `loadSchemas` (../check-body.ts).
-import { accessSchemas } from './access-schemas.ts';
-import { alertFateSchemas } from './alert-fate-schemas.ts';
-import { alertSchemas } from './alerts-schemas.ts';
-import { checkSchemas } from './checks-schemas.ts';
-import { clusterSchemas } from './cluster-schemas.ts';
-import { Failure } from './common-schemas.ts';
-import { dashboardSchemas } from './dashboards-schemas.ts';
-import { faultSchemas } from './faults-schemas.ts';
-import { followSchemas } from './follow-schemas.ts';
-import { hostSchemas } from './hosts-schemas.ts';
-import { logSchemas } from './logs-schemas.ts';
-import { machineSchemas } from './machines-schemas.ts';
-import { processSchemas } from './processes-schemas.ts';
-import { protocolSchemas } from './protocols-schemas.ts';
-import { serviceSchemas } from './services-schemas.ts';
-import { statusPageSchemas } from './status-pages-schemas.ts';
-import { signOnSchemas } from './sign-on-schemas.ts';
-import { upkeepSchemas } from './upkeep-schemas.ts';
+import { accessSchemas } from './schemas/access-schemas.ts';
+import { alertFateSchemas } from './schemas/alert-fate-schemas.ts';
+import { alertSchemas } from './schemas/alerts-schemas.ts';
+import { checkSchemas } from './schemas/checks-schemas.ts';
+import { clusterSchemas } from './schemas/cluster-schemas.ts';
+import { Failure } from './schemas/common-schemas.ts';
+import { dashboardSchemas } from './schemas/dashboards-schemas.ts';
+import { faultSchemas } from './schemas/faults-schemas.ts';
+import { followSchemas } from './schemas/follow-schemas.ts';
+import { hostSchemas } from './schemas/hosts-schemas.ts';
+import { logSchemas } from './schemas/logs-schemas.ts';
+import { machineSchemas } from './schemas/machines-schemas.ts';
+import { processSchemas } from './schemas/processes-schemas.ts';
+import { protocolSchemas } from './schemas/protocols-schemas.ts';
+import { serviceSchemas } from './schemas/services-schemas.ts';
+import { statusPageSchemas } from './schemas/status-pages-schemas.ts';
+import { signOnSchemas } from './schemas/sign-on-schemas.ts';
+import { upkeepSchemas } from './schemas/upkeep-schemas.ts';
 
 export const schemas = {
   Failure,

@@ -3,8 +3,8 @@ import * as fs from 'node:fs';
 import { constants } from 'node:os';
 import { dirname } from 'node:path';
 import { getSystemErrorMap } from 'node:util';
-import { describeFileError, VedetteError } from '../../core/errors.ts';
-import { type NativeWriteDurably, nativeReadCached, nativeWriteDurably } from './native-functions.ts';
+import { describeFileError, VedetteError } from '../../../../core/base/errors.ts';
+import { type NativeWriteDurably, nativeReadCached, nativeWriteDurably } from '../native-functions.ts';
 import { type Disk, type DiskFile, writeThenSync } from './disk.ts';
 import { takeLock } from './node-lock.ts';
 

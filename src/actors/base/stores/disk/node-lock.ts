@@ -14,7 +14,7 @@
 //   2. A holder is identified by process id, boot id and start time, so a later process with the same id is not taken for it.
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
-import { describeError, describeFileError, VedetteError } from '../../core/errors.ts';
+import { describeError, describeFileError, VedetteError } from '../../../../core/base/errors.ts';
 import { isUnwritable } from './disk.ts';
 
 interface Holder {

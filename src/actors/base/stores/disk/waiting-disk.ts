@@ -9,9 +9,9 @@
 //   1. Nothing on the disk changes without the lock. So two processes may both wait for a directory, but only one ever writes to it.
 //   2. While it waits, a write fails as it does on a full disk. Removing, renaming and truncating only tidy up, and are postponed, in order.
 //   3. The wait ends well only if the files beside the lock are still those that this process has read.
-import { describeError, VedetteError } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
+import { describeError, VedetteError } from '../../../../core/base/errors.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import type { Clock, Timer } from '../../../../streams/time/clock.ts';
 import { type Disk, type DiskFile, type DiskLock, isUnwritable } from './disk.ts';
 
 export interface WaitingDisk extends Disk {

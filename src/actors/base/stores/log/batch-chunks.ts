@@ -1,5 +1,5 @@
 // Puts a batch into few chunks for the disk: small payloads are copied together, large ones are not copied.
-import type { LogEntry } from '../log-store.ts';
+import type { LogEntry } from './log-store.ts';
 
 /** Limits the entries in a batch, because each may need a chunk. It is below the limit of one writev call. */
 const CHUNKS_MAX = 1000;

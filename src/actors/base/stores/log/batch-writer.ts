@@ -10,17 +10,17 @@
 //   2. After a failed write or sync, nothing is written or acknowledged any more: the contents of the disk are unknown then, and a retry
 //      might report success although data is lost. A write to a full disk is different: the same bytes are written to the same place again.
 //   3. A batch is one write of a limited number of chunks, so that it is a single system call. An interrupted one then lacks whole sectors.
-//   4. Except in segment 1, the first batch of a segment begins with the state of every group before this batch: see core/log/log-format.ts.
+//   4. Except in segment 1, the first batch of a segment begins with the state of every group before this batch: see core/data/raft-log/log-format.ts.
 //   5. Zeros are written ahead of small batches, because a sync takes half the time if the file does not grow. For large batches the
 //      gain is small, and writing everything twice would cost more.
-import { assert, present } from '../../../core/assert.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { type Crc32c, encodeBatch, SEGMENT_HEADER_BYTES } from '../../../core/log/log-format.ts';
-import type { LastBatch } from '../../../core/log/log-opening.ts';
-import type { LogRecord, StateRecord } from '../../../core/log/log-records.ts';
-import type { Clock, Timer } from '../../../streams/clock.ts';
-import { isNoSpace } from '../disk.ts';
-import type { LogEntry } from '../log-store.ts';
+import { assert, present } from '../../../../core/base/assert.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { type Crc32c, encodeBatch, SEGMENT_HEADER_BYTES } from '../../../../core/data/raft-log/log-format.ts';
+import type { LastBatch } from '../../../../core/data/raft-log/log-opening.ts';
+import type { LogRecord, StateRecord } from '../../../../core/data/raft-log/log-records.ts';
+import type { Clock, Timer } from '../../../../streams/time/clock.ts';
+import { isNoSpace } from '../disk/disk.ts';
+import type { LogEntry } from './log-store.ts';
 import { chunksOf, fitBatch, zeroBytes } from './batch-chunks.ts';
 import type { GroupState } from './group-index.ts';
 import type { SegmentFile } from './segment-files.ts';
@@ -66,7 +66,7 @@ export interface BatchWriterPorts {
   };
   /** Sets `state` of all writes added so far. */
   readonly updateIndex: () => void;
-  /** The running checksum over a group's records (core/log/log-format.ts). `moveChain` sets it. */
+  /** The running checksum over a group's records (core/data/raft-log/log-format.ts). `moveChain` sets it. */
   readonly chainOf: (group: number) => number;
   readonly moveChain: (group: number, chain: number) => void;
   readonly createSegment: (number: number, done: (error: Error | null, segment: SegmentFile | null) => void) => void;

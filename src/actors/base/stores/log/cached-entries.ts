@@ -1,7 +1,7 @@
 // The entries of one group that are in memory: an array of slots by index. Entries are added at one end, and mostly leave at the other.
-import { AssertionError } from '../../../core/assert.ts';
-import type { LogIndex } from '../../../core/ids.ts';
-import type { LogEntry } from '../log-store.ts';
+import { AssertionError } from '../../../../core/base/assert.ts';
+import type { LogIndex } from '../../../../core/base/ids.ts';
+import type { LogEntry } from './log-store.ts';
 
 export interface CachedEntries {
   get(index: LogIndex): LogEntry | undefined;

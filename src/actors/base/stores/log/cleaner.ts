@@ -9,10 +9,10 @@
 //      Otherwise a crash might lose the write that made its entries obsolete.
 //   3. Copying changes only the location of entries, and pauses when it has copied as many bytes as the groups have written. However many
 //      groups keep old entries, the log takes at most about three times the size of its live entries, plus `spareSegments`.
-import { present } from '../../../core/assert.ts';
-import { describeError } from '../../../core/errors.ts';
-import { groupFromNumber, type LogIndex } from '../../../core/ids.ts';
-import type { LogEntry } from '../log-store.ts';
+import { present } from '../../../../core/base/assert.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import { groupFromNumber, type LogIndex } from '../../../../core/base/ids.ts';
+import type { LogEntry } from './log-store.ts';
 import type { GroupIndex } from './group-index.ts';
 import type { GroupIndexes } from './replay.ts';
 import type { SegmentFile } from './segment-files.ts';

@@ -4,7 +4,7 @@
 //   write ─▶ batch writer ─▶ segment files                                     (log/batch-writer.ts)
 //     └─▶ group index, while the disk is busy or when it is needed; tail cache
 //   read  ─▶ tail cache, or entry reader ─▶ segment files                      (log/entry-reader.ts)
-//   open  ─▶ segment files ─▶ recovery ─▶ group index, tail cache              (log/recovery.ts, core/log/log-opening.ts)
+//   open  ─▶ segment files ─▶ recovery ─▶ group index, tail cache              (log/recovery.ts, core/data/raft-log/log-opening.ts)
 //   clean ─▶ old segments are removed                                          (log/cleaner.ts)
 //
 // Invariants
@@ -14,27 +14,27 @@
 //   3. A written entry can be read at once. An entry read from disk is checked against its checksum.
 //   4. A group that may have lost entries through damage is uncertain, across restarts, until a write says that it is intact.
 //   5. Payloads are not copied on their way to the disk, except small ones. Callers must not change them after `write`.
-import { assert } from '../../core/assert.ts';
-import { describeError, VedetteError } from '../../core/errors.ts';
-import { groupFromNumber, groupNumber, type LogIndex } from '../../core/ids.ts';
-import { type LogLimits, limits } from '../../core/limits.ts';
-import { type Crc32c, ALL_OTHER_GROUPS } from '../../core/log/log-format.ts';
-import type { EntryHeader, LogRecord } from '../../core/log/log-records.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { Random } from '../../streams/random.ts';
-import type { Disk, DiskLock } from './disk.ts';
+import { assert } from '../../../../core/base/assert.ts';
+import { describeError, VedetteError } from '../../../../core/base/errors.ts';
+import { groupFromNumber, groupNumber, type LogIndex } from '../../../../core/base/ids.ts';
+import { type LogLimits, limits } from '../../../../core/base/limits.ts';
+import { type Crc32c, ALL_OTHER_GROUPS } from '../../../../core/data/raft-log/log-format.ts';
+import type { EntryHeader, LogRecord } from '../../../../core/data/raft-log/log-records.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
+import type { Random } from '../../../../streams/random.ts';
+import type { Disk, DiskLock } from '../disk/disk.ts';
 import type { BrokerLog, LogEntry, LogStore, LogWrite } from './log-store.ts';
-import { type UnindexedWrite, createPendingWrites } from './log/pending-writes.ts';
-import { createBatchWriter, WRITE_BYTES } from './log/batch-writer.ts';
-import { createCleaner } from './log/cleaner.ts';
-import { createDiskSpace } from './log/disk-space.ts';
-import { createEntryReader } from './log/entry-reader.ts';
-import { GroupIndex, recoveredOf, stateOf } from './log/group-index.ts';
-import { openFiles } from './log/opening.ts';
-import { createGroupIndexes, indexOf } from './log/replay.ts';
-import { createSegmentLater, discardSegment } from './log/segment-files.ts';
-import { createTailCache } from './log/tail-cache.ts';
-import { createWriteOrder } from './log/write-order.ts';
+import { type UnindexedWrite, createPendingWrites } from './pending-writes.ts';
+import { createBatchWriter, WRITE_BYTES } from './batch-writer.ts';
+import { createCleaner } from './cleaner.ts';
+import { createDiskSpace } from './disk-space.ts';
+import { createEntryReader } from './entry-reader.ts';
+import { GroupIndex, recoveredOf, stateOf } from './group-index.ts';
+import { openFiles } from './opening.ts';
+import { createGroupIndexes, indexOf } from './replay.ts';
+import { createSegmentLater, discardSegment } from './segment-files.ts';
+import { createTailCache } from './tail-cache.ts';
+import { createWriteOrder } from './write-order.ts';
 
 export interface LogStorePorts {
   readonly disk: Disk;

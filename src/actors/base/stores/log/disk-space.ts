@@ -1,8 +1,8 @@
 // Decides whether there is space for more proposals: by the size limit of the log, the free space on the disk, and failed writes. The
 // free space is checked rarely. Every change is logged.
-import type { Millis } from '../../../core/ids.ts';
-import { sizeText } from '../../../core/units.ts';
-import type { Clock } from '../../../streams/clock.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { sizeText } from '../../../../core/base/text/units.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
 
 export interface DiskSpace {
   readonly full: boolean;

@@ -9,8 +9,8 @@
 //   2. It is written before the batch is acknowledged, but not synced, because that would double the cost of a commit. So it is exact while
 //      the host keeps running, and may be behind after a loss of power.
 //   3. A mark that is missing or damaged proves nothing, and a mark that cannot be written only stays behind.
-import { crc32c } from '../../../core/crc32c.ts';
-import type { Disk, DiskFile } from '../disk.ts';
+import { crc32c } from '../../../../core/base/crc32c.ts';
+import type { Disk, DiskFile } from '../disk/disk.ts';
 
 export interface EndMark {
   /** The mark when the log was opened; null if there was none. */

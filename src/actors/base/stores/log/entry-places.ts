@@ -9,8 +9,8 @@
 // tells them apart. In the methods, `at` is the position of an entry; the first one in the log has 0.
 //
 // This file also counts the group's entries and bytes in each segment. A segment that no group uses can be removed.
-import { assert, AssertionError, present } from '../../../core/assert.ts';
-import type { EntryKindNumber } from '../../../core/log/log-records.ts';
+import { assert, AssertionError, present } from '../../../../core/base/assert.ts';
+import type { EntryKindNumber } from '../../../../core/data/raft-log/log-records.ts';
 
 export interface EntryPlace {
   readonly segment: number;

@@ -1,10 +1,10 @@
 // Reads entries from disk, and checks their checksums. Adjacent entries are a run, which takes a single read. The groups share the log, so a
 // run often has only one entry. Several runs are therefore read at once: a busy broker takes too long to come back for each.
-import { present } from '../../../core/assert.ts';
-import { describeError, VedetteError } from '../../../core/errors.ts';
-import type { LogIndex } from '../../../core/ids.ts';
-import type { Crc32c } from '../../../core/log/log-format.ts';
-import type { LogEntry } from '../log-store.ts';
+import { present } from '../../../../core/base/assert.ts';
+import { describeError, VedetteError } from '../../../../core/base/errors.ts';
+import type { LogIndex } from '../../../../core/base/ids.ts';
+import type { Crc32c } from '../../../../core/data/raft-log/log-format.ts';
+import type { LogEntry } from './log-store.ts';
 import type { EntryPlace } from './entry-places.ts';
 import { type GroupIndex, KINDS } from './group-index.ts';
 import type { SegmentFile } from './segment-files.ts';

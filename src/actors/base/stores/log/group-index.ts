@@ -1,11 +1,11 @@
 // The log of one group in memory: its hard state (term and vote), its terms, the location of each entry on disk, and the newest entries.
-import { assert, present } from '../../../core/assert.ts';
-import type { LogIndex, Term } from '../../../core/ids.ts';
-import type { Knowledge } from '../../../core/log/log-opening.ts';
-import type { EntryKindNumber } from '../../../core/log/log-records.ts';
-import type { HardState } from '../../../machines/raft/effects.ts';
-import { compactThrough, cutAfter, emptyLog, extend, type LogView, termAt } from '../../../machines/raft/log-view.ts';
-import type { ConfigurationEntry, EntryKind, LogEntry, RecoveredGroup } from '../log-store.ts';
+import { assert, present } from '../../../../core/base/assert.ts';
+import type { LogIndex, Term } from '../../../../core/base/ids.ts';
+import type { Knowledge } from '../../../../core/data/raft-log/log-opening.ts';
+import type { EntryKindNumber } from '../../../../core/data/raft-log/log-records.ts';
+import type { HardState } from '../../../../machines/raft/effects.ts';
+import { compactThrough, cutAfter, emptyLog, extend, type LogView, termAt } from '../../../../machines/raft/log-view.ts';
+import type { ConfigurationEntry, EntryKind, LogEntry, RecoveredGroup } from './log-store.ts';
 import { type CachedEntries, createCachedEntries } from './cached-entries.ts';
 import { type EntryPlace, EntryPlaces, type SegmentUsage } from './entry-places.ts';
 
@@ -26,7 +26,7 @@ export class GroupIndex {
   hard: HardState = { term: 0, votedFor: null };
   /** False if the group may have lost entries or votes that it acknowledged. */
   intact: boolean;
-  /** A running checksum over the records of the group (core/log/log-format.ts). */
+  /** A running checksum over the records of the group (core/data/raft-log/log-format.ts). */
   chain = 0;
   /**
    * `known` if all records of the group were found so far, `uncertain` if some may be missing, `lost` if some are. Used only while the log

@@ -1,7 +1,7 @@
 // The log store: one per broker. All Raft groups share it, so one fsync makes the writes of all groups durable.
-import type { GroupId, LogIndex, Millis, Term } from '../../core/ids.ts';
-import type { HardState } from '../../machines/raft/effects.ts';
-import type { TermRun } from '../../machines/raft/messages.ts';
+import type { GroupId, LogIndex, Millis, Term } from '../../../../core/base/ids.ts';
+import type { HardState } from '../../../../machines/raft/effects.ts';
+import type { TermRun } from '../../../../machines/raft/messages.ts';
 
 export type EntryKind = 'noop' | 'data' | 'configuration';
 

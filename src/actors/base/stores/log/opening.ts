@@ -1,7 +1,7 @@
 // Opens the files of a log and prepares them for writing. An empty directory gets its first segment. If recovery found that groups may have
 // lost records, a new segment notes that before anything else is written. On a full disk, the batch writer creates that segment later.
-import { batchesAhead, encodeBatch, SEGMENT_HEADER_BYTES } from '../../../core/log/log-format.ts';
-import { type Disk, isNoSpace } from '../disk.ts';
+import { batchesAhead, encodeBatch, SEGMENT_HEADER_BYTES } from '../../../../core/data/raft-log/log-format.ts';
+import { type Disk, isNoSpace } from '../disk/disk.ts';
 import { type BatchWriterStart, type GroupStates, stateRecords } from './batch-writer.ts';
 import { type EndMark, openEndMark } from './end-mark.ts';
 import { stateOf } from './group-index.ts';

@@ -2,10 +2,10 @@
 // index while the disk is busy, or as soon as somebody reads it.
 //
 // Invariant: writes are added to the index in order, and all of them before the index is used or changed in any other way.
-import { AssertionError, present } from '../../../core/assert.ts';
-import type { Crc32c } from '../../../core/log/log-format.ts';
-import type { EntryHeader } from '../../../core/log/log-records.ts';
-import type { LogEntry } from '../log-store.ts';
+import { AssertionError, present } from '../../../../core/base/assert.ts';
+import type { Crc32c } from '../../../../core/data/raft-log/log-format.ts';
+import type { EntryHeader } from '../../../../core/data/raft-log/log-records.ts';
+import type { LogEntry } from './log-store.ts';
 import type { PendingWrite } from './batch-writer.ts';
 import { type GroupIndex, KIND_NUMBERS, stateOf } from './group-index.ts';
 

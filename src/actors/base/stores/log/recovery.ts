@@ -1,4 +1,4 @@
-// Reads the whole log when it is opened, and checks every batch. core/log/log-opening.ts decides what happens with each.
+// Reads the whole log when it is opened, and checks every batch. core/data/raft-log/log-opening.ts decides what happens with each.
 //
 //   segments ─▶ batches ─▶ replay ─▶ group indexes ─▶ groups that may have lost records become uncertain
 //                  └─ damage: warn, skip it, and mark every group uncertain that may have records in it
@@ -11,10 +11,10 @@
 //      state is recorded, and every entry in its log was found. Otherwise it is uncertain, and keeps the entries before the first missing
 //      one.
 //   4. The result is recorded before anything else is written. Until then, every opening comes to the same result.
-import { groupFromNumber } from '../../../core/ids.ts';
-import { batchesAhead, type Crc32c, ALL_OTHER_GROUPS, SEGMENT_HEADER_BYTES } from '../../../core/log/log-format.ts';
-import { decideBody, decideLink, type LastBatch, linkOf } from '../../../core/log/log-opening.ts';
-import { findBatch, type FoundBatch, type ReadAt, type ReadBatch, readBatch } from '../../../core/log/log-tail.ts';
+import { groupFromNumber } from '../../../../core/base/ids.ts';
+import { batchesAhead, type Crc32c, ALL_OTHER_GROUPS, SEGMENT_HEADER_BYTES } from '../../../../core/data/raft-log/log-format.ts';
+import { decideBody, decideLink, type LastBatch, linkOf } from '../../../../core/data/raft-log/log-opening.ts';
+import { findBatch, type FoundBatch, type ReadAt, type ReadBatch, readBatch } from '../../../../core/data/raft-log/log-tail.ts';
 import { type GroupIndexes, hasAllStates, replay } from './replay.ts';
 import { brokenChainError, type SegmentFile } from './segment-files.ts';
 import type { TailCache } from './tail-cache.ts';

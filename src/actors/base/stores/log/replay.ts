@@ -2,16 +2,16 @@
 //
 // Invariants
 //   1. If records of a group are missing, later records that build on them are ignored: new entries and truncations. Records that do not
-//      depend on earlier ones still count, such as term and vote, compaction by a snapshot, and state records (core/log/log-records.ts).
+//      depend on earlier ones still count, such as term and vote, compaction by a snapshot, and state records (core/data/raft-log/log-records.ts).
 //   2. An entry is identified by its index and term, wherever it is stored. State records, and the copies that cleaner.ts makes, refer to
 //      entries by these.
-import { assert, present } from '../../../core/assert.ts';
-import { ALL_OTHER_GROUPS } from '../../../core/log/log-format.ts';
-import { decideChain } from '../../../core/log/log-opening.ts';
-import type { EntriesRecord, LogRecord } from '../../../core/log/log-records.ts';
-import type { ReadBatch } from '../../../core/log/log-tail.ts';
-import type { HardState } from '../../../machines/raft/effects.ts';
-import type { LogEntry } from '../log-store.ts';
+import { assert, present } from '../../../../core/base/assert.ts';
+import { ALL_OTHER_GROUPS } from '../../../../core/data/raft-log/log-format.ts';
+import { decideChain } from '../../../../core/data/raft-log/log-opening.ts';
+import type { EntriesRecord, LogRecord } from '../../../../core/data/raft-log/log-records.ts';
+import type { ReadBatch } from '../../../../core/data/raft-log/log-tail.ts';
+import type { HardState } from '../../../../machines/raft/effects.ts';
+import type { LogEntry } from './log-store.ts';
 import type { EntryPlace } from './entry-places.ts';
 import { GroupIndex, type GroupState, KINDS } from './group-index.ts';
 import type { TailCache } from './tail-cache.ts';

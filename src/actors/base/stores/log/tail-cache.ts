@@ -1,9 +1,9 @@
 // The newest entries of all groups, in memory, up to a size and an age. Entries leave in the order in which they were written, whatever their
 // group. Entries that are not on disk yet are kept in addition; the limit for proposals bounds them.
-import { assert, present } from '../../../core/assert.ts';
-import type { Millis } from '../../../core/ids.ts';
-import type { Clock } from '../../../streams/clock.ts';
-import type { LogEntry } from '../log-store.ts';
+import { assert, present } from '../../../../core/base/assert.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
+import type { LogEntry } from './log-store.ts';
 import type { GroupIndex } from './group-index.ts';
 
 export interface TailCache {

@@ -9,11 +9,11 @@
 //      oldest of those that earlier runs have set aside.
 //   2. A file that cannot be opened or read may be intact. Then the queue is frozen: it changes no file. New records would reuse the
 //      sequences of that file, and their acknowledgement would remove it.
-import { describeError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { type Crc32c, isZero } from '../../core/log/log-format.ts';
-import type { Disk, DiskFile, DiskLock } from './disk.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { type Crc32c, isZero } from '../../../../core/data/raft-log/log-format.ts';
+import type { Disk, DiskFile, DiskLock } from '../disk/disk.ts';
 
 export const HEADER_BYTES = 20;
 /** No queue gets this far, and all later sequences fit into the name of a file. */

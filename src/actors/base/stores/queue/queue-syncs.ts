@@ -1,7 +1,7 @@
 // Syncs the files of a queue (queue.ts) in the background, some seconds after a write. Most files are emptied before that, and need none.
-import type { Millis } from '../../core/ids.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import type { DiskFile } from './disk.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import type { Clock, Timer } from '../../../../streams/time/clock.ts';
+import type { DiskFile } from '../disk/disk.ts';
 
 export interface StoredFile {
   readonly path: string;

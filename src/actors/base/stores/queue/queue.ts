@@ -10,18 +10,18 @@
 //   4. While the disk accepts no writes, rows are kept in memory, in the same order and with a limit of their own. A host must keep
 //      reporting when its disk is full.
 //   5. The acknowledged position is saved without a sync. After a crash some records are sent again, and the brokers ignore them.
-//   6. A jump in the times of the records does not make earlier ones too old (core/trusted-time.ts).
+//   6. A jump in the times of the records does not make earlier ones too old (core/base/trusted-time.ts).
 //   7. While the brokers keep up, no record reaches the disk itself: a file whose records are all acknowledged is emptied, and used again.
 //      It keeps its name, so its records have lower sequences on disk than in memory. The saved position counts as the disk does. Once that
 //      lies in a file, the file is not used again, because its new records would count as acknowledged.
-import { assert } from '../../core/assert.ts';
-import { describeError } from '../../core/errors.ts';
-import type { Crc32c } from '../../core/log/log-format.ts';
-import type { Millis } from '../../core/ids.ts';
-import { advanceTrusted, isAheadOf, rangeBetween, trustedAt, type TrustedTime } from '../../core/trusted-time.ts';
-import type { Clock } from '../../streams/clock.ts';
-import type { Disk, DiskFile } from './disk.ts';
-import { createMemoryFile } from './memory-file.ts';
+import { assert } from '../../../../core/base/assert.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import type { Crc32c } from '../../../../core/data/raft-log/log-format.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { advanceTrusted, isAheadOf, rangeBetween, trustedAt, type TrustedTime } from '../../../../core/base/trusted-time.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
+import type { Disk, DiskFile } from '../disk/disk.ts';
+import { createMemoryFile } from '../disk/memory-file.ts';
 import { HEADER_BYTES, openQueueFiles, type Position, setAside, withHeader } from './queue-files.ts';
 import { QueueLosses } from './queue-losses.ts';
 import { createSegmentSyncs, type SegmentSyncs, type StoredFile } from './queue-syncs.ts';

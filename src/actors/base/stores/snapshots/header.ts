@@ -1,7 +1,7 @@
 // Encodes and decodes the header of a snapshot.
-import { type BrokerId, type ClusterId, groupFromNumber, groupNumber } from '../../../core/ids.ts';
-import { vedette } from '../../../core/proto.ts';
-import type { SnapshotMeta } from '../snapshots.ts';
+import { type BrokerId, type ClusterId, groupFromNumber, groupNumber } from '../../../../core/base/ids.ts';
+import { vedette } from '../../../../core/data/proto/proto.ts';
+import type { SnapshotMeta } from './snapshots.ts';
 
 export function encodeHeader({ group, index, term, cluster, configuration: placed }: SnapshotMeta): Uint8Array {
   const { voters, outgoing, learners, joining } = placed.configuration;

@@ -1,6 +1,6 @@
 // Checks at start whether a snapshot file is complete, and finds its chunks. The contents of the chunks are checked when they are read.
-import { describeError, VedetteError } from '../../../core/errors.ts';
-import type { Crc32c } from '../../../core/log/log-format.ts';
+import { describeError, VedetteError } from '../../../../core/base/errors.ts';
+import type { Crc32c } from '../../../../core/data/raft-log/log-format.ts';
 import {
   decodeFrame,
   decodePreamble,
@@ -10,9 +10,9 @@ import {
   FRAME_BYTES,
   headerBytes,
   PREAMBLE_BYTES,
-} from '../../../core/snapshot-format.ts';
-import type { Disk, DiskFile } from '../disk.ts';
-import type { SnapshotMeta, StoredSnapshot } from '../snapshots.ts';
+} from '../../../../core/data/cluster/snapshot-format.ts';
+import type { Disk, DiskFile } from '../disk/disk.ts';
+import type { SnapshotMeta, StoredSnapshot } from './snapshots.ts';
 import { decodeHeader } from './header.ts';
 
 type Loaded =

@@ -1,10 +1,10 @@
 // Reads the chunks of a snapshot and checks their checksums. An open file can be read even if it is renamed or removed meanwhile.
-import { assert } from '../../../core/assert.ts';
-import { VedetteError } from '../../../core/errors.ts';
-import type { Crc32c } from '../../../core/log/log-format.ts';
-import { decodeFrame, END_BYTES, FRAME_BYTES } from '../../../core/snapshot-format.ts';
-import type { Disk } from '../disk.ts';
-import type { StoredSnapshot } from '../snapshots.ts';
+import { assert } from '../../../../core/base/assert.ts';
+import { VedetteError } from '../../../../core/base/errors.ts';
+import type { Crc32c } from '../../../../core/data/raft-log/log-format.ts';
+import { decodeFrame, END_BYTES, FRAME_BYTES } from '../../../../core/data/cluster/snapshot-format.ts';
+import type { Disk } from '../disk/disk.ts';
+import type { StoredSnapshot } from './snapshots.ts';
 
 export interface Chunk {
   readonly payload: Uint8Array;

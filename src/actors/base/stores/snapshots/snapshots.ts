@@ -10,16 +10,16 @@
 //   3. Writing does not block the event loop: the next chunk is requested only when the one before is written. Only one snapshot of this
 //      broker's own state is written at a time.
 //   4. If a write finds the disk full, only the new snapshot is lost. Any other failed write or sync ends the process.
-import { describeError, VedetteError } from '../../core/errors.ts';
-import type { ClusterId, GroupId, LogIndex, Term } from '../../core/ids.ts';
-import type { Crc32c } from '../../core/log/log-format.ts';
-import type { PlacedConfiguration } from '../../machines/raft/membership.ts';
-import { during } from '../../streams/activity.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { type Disk, isNoSpace } from './disk.ts';
-import { loadSnapshot } from './snapshots/load.ts';
-import { createSnapshotReader, type SnapshotReader } from './snapshots/reader.ts';
-import { createSnapshotWriter, type SnapshotWriter } from './snapshots/writer.ts';
+import { describeError, VedetteError } from '../../../../core/base/errors.ts';
+import type { ClusterId, GroupId, LogIndex, Term } from '../../../../core/base/ids.ts';
+import type { Crc32c } from '../../../../core/data/raft-log/log-format.ts';
+import type { PlacedConfiguration } from '../../../../machines/raft/membership.ts';
+import { during } from '../../../../streams/activity.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
+import { type Disk, isNoSpace } from '../disk/disk.ts';
+import { loadSnapshot } from './load.ts';
+import { createSnapshotReader, type SnapshotReader } from './reader.ts';
+import { createSnapshotWriter, type SnapshotWriter } from './writer.ts';
 
 export interface SnapshotMeta {
   readonly group: GroupId;
@@ -36,7 +36,7 @@ export interface StoredSnapshot {
   readonly path: string;
   /** The size of the file. */
   readonly bytes: number;
-  /** The offset of each chunk's frame: the length and checksum that precede it (core/snapshot-format.ts). */
+  /** The offset of each chunk's frame: the length and checksum that precede it (core/data/cluster/snapshot-format.ts). */
   readonly offsets: readonly number[];
 }
 

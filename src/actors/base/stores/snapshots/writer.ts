@@ -1,12 +1,12 @@
 // Writes one snapshot, chunk by chunk, to a temporary file, and renames the file when it is complete.
 //
 //   add ─▶ written ─▶ add ─▶ … (with a sync every SYNC_BYTES, so that the last sync is short) ─▶ finish ─▶ end record ─▶ sync ─▶ rename
-import { assert } from '../../../core/assert.ts';
-import type { Crc32c } from '../../../core/log/log-format.ts';
-import { encodeEnd, encodeFrame, encodePreamble, END_BYTES } from '../../../core/snapshot-format.ts';
-import type { Clock } from '../../../streams/clock.ts';
-import type { Disk, DiskFile } from '../disk.ts';
-import type { Saved, SnapshotMeta, StoredSnapshot } from '../snapshots.ts';
+import { assert } from '../../../../core/base/assert.ts';
+import type { Crc32c } from '../../../../core/data/raft-log/log-format.ts';
+import { encodeEnd, encodeFrame, encodePreamble, END_BYTES } from '../../../../core/data/cluster/snapshot-format.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
+import type { Disk, DiskFile } from '../disk/disk.ts';
+import type { Saved, SnapshotMeta, StoredSnapshot } from './snapshots.ts';
 import { encodeHeader } from './header.ts';
 
 export interface SnapshotWriter {

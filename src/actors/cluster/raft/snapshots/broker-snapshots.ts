@@ -1,12 +1,12 @@
 // The snapshots of all groups of a broker: their store, and the transfers to and from other brokers.
-import type { BrokerId, ClusterId, GroupId } from '../../../core/ids.ts';
-import { limits, type SnapshotLimits } from '../../../core/limits.ts';
-import type { Crc32c } from '../../../core/log/log-format.ts';
-import { consume } from '../../../streams/channel.ts';
-import type { Clock } from '../../../streams/clock.ts';
+import type { BrokerId, ClusterId, GroupId } from '../../../../core/base/ids.ts';
+import { limits, type SnapshotLimits } from '../../../../core/base/limits.ts';
+import type { Crc32c } from '../../../../core/data/raft-log/log-format.ts';
+import { consume } from '../../../../streams/channel.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
 import type { SnapshotPorts } from './group-snapshots.ts';
 import type { SnapshotTransport } from './snapshot-transfer.ts';
-import type { SnapshotStore } from '../../stores/snapshots.ts';
+import type { SnapshotStore } from '../../../base/stores/snapshots/snapshots.ts';
 import { createSnapshotReceiver } from './snapshot-receiver.ts';
 import { createSnapshotSender } from './snapshot-sender.ts';
 

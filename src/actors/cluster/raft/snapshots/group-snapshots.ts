@@ -9,20 +9,20 @@
 //      still be restored. The log also holds all entries after a snapshot that is being sent.
 //   2. While the state is being replaced, nothing is applied to it, and no snapshot of it is taken.
 //   3. Every request for a snapshot gets one answer, also if the member stops. The store does not answer once it is closed.
-import { describeError, NewerFormatError, unavailable, VedetteError } from '../../../core/errors.ts';
-import type { BrokerId, ClusterId, GroupId, LogIndex, Term } from '../../../core/ids.ts';
-import { limits, type SnapshotLimits } from '../../../core/limits.ts';
-import type { RaftContext } from '../../../machines/raft/context.ts';
-import type { RaftEvent } from '../../../machines/raft/events.ts';
-import { termAt } from '../../../machines/raft/log-view.ts';
-import { configurationAt, type PlacedConfiguration } from '../../../machines/raft/membership.ts';
-import { during } from '../../../streams/activity.ts';
-import type { Clock } from '../../../streams/clock.ts';
+import { describeError, NewerFormatError, unavailable, VedetteError } from '../../../../core/base/errors.ts';
+import type { BrokerId, ClusterId, GroupId, LogIndex, Term } from '../../../../core/base/ids.ts';
+import { limits, type SnapshotLimits } from '../../../../core/base/limits.ts';
+import type { RaftContext } from '../../../../machines/raft/context.ts';
+import type { RaftEvent } from '../../../../machines/raft/events.ts';
+import { termAt } from '../../../../machines/raft/log-view.ts';
+import { configurationAt, type PlacedConfiguration } from '../../../../machines/raft/membership.ts';
+import { during } from '../../../../streams/activity.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
 import type { Restoring, SavedState } from '../raft-group.ts';
 import type { SnapshotTransfers } from './snapshot-transfer.ts';
-import type { LogEntry } from '../../stores/log-store.ts';
-import type { SnapshotStore, StoredSnapshot } from '../../stores/snapshots.ts';
-import type { SnapshotReader } from '../../stores/snapshots/reader.ts';
+import type { LogEntry } from '../../../base/stores/log/log-store.ts';
+import type { SnapshotStore, StoredSnapshot } from '../../../base/stores/snapshots/snapshots.ts';
+import type { SnapshotReader } from '../../../base/stores/snapshots/reader.ts';
 import type { Applier } from '../applier.ts';
 import { createHorizon } from '../horizon.ts';
 

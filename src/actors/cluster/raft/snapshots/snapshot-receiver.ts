@@ -8,17 +8,17 @@
 //      memory, for each of a few snapshots.
 //   2. A chunk must have the right number and checksum. A snapshot is used only when all of it is durable.
 //   3. If there are two offers for a group, the one of the newer leader counts, or the later one of the same leader.
-import { describeError } from '../../../core/errors.ts';
-import type { BrokerId, ClusterId, GroupId } from '../../../core/ids.ts';
-import { limits, type SnapshotLimits } from '../../../core/limits.ts';
-import type { Crc32c } from '../../../core/log/log-format.ts';
-import { consume } from '../../../streams/channel.ts';
-import type { Clock, Timer } from '../../../streams/clock.ts';
-import type { SnapshotChunk, SnapshotMessage, SnapshotOffer } from '../../../streams/snapshot-message.ts';
-import type { Wire } from '../../../streams/wire.ts';
-import { decodeHeader } from '../../stores/snapshots/header.ts';
-import type { SnapshotWriter } from '../../stores/snapshots/writer.ts';
-import type { SnapshotMeta, SnapshotStore } from '../../stores/snapshots.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import type { BrokerId, ClusterId, GroupId } from '../../../../core/base/ids.ts';
+import { limits, type SnapshotLimits } from '../../../../core/base/limits.ts';
+import type { Crc32c } from '../../../../core/data/raft-log/log-format.ts';
+import { consume } from '../../../../streams/channel.ts';
+import type { Clock, Timer } from '../../../../streams/time/clock.ts';
+import type { SnapshotChunk, SnapshotMessage, SnapshotOffer } from '../../../../streams/snapshot-message.ts';
+import type { Wire } from '../../../../streams/wire.ts';
+import { decodeHeader } from '../../../base/stores/snapshots/header.ts';
+import type { SnapshotWriter } from '../../../base/stores/snapshots/writer.ts';
+import type { SnapshotMeta, SnapshotStore } from '../../../base/stores/snapshots/snapshots.ts';
 
 export interface SnapshotReceiver {
   accept(wire: Wire<SnapshotMessage>): void;

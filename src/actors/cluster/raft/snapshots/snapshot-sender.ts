@@ -7,17 +7,17 @@
 //   2. Every transfer ends. It fails if the receiver is silent for `timeoutMs`.
 //   3. There are no retries here, because the caller knows whether the snapshot is still needed. Its next attempt with the same snapshot
 //      continues where this one ended, if the receiver still has the chunks.
-import { describeError } from '../../../core/errors.ts';
-import type { BrokerId } from '../../../core/ids.ts';
-import { limits, type SnapshotLimits } from '../../../core/limits.ts';
-import { consume } from '../../../streams/channel.ts';
-import type { Clock, Timer } from '../../../streams/clock.ts';
-import { type Credits, createCredits } from '../../../streams/credits.ts';
-import type { SnapshotMessage } from '../../../streams/snapshot-message.ts';
-import type { Wire } from '../../../streams/wire.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import type { BrokerId } from '../../../../core/base/ids.ts';
+import { limits, type SnapshotLimits } from '../../../../core/base/limits.ts';
+import { consume } from '../../../../streams/channel.ts';
+import type { Clock, Timer } from '../../../../streams/time/clock.ts';
+import { type Credits, createCredits } from '../../../../streams/credits.ts';
+import type { SnapshotMessage } from '../../../../streams/snapshot-message.ts';
+import type { Wire } from '../../../../streams/wire.ts';
 import type { SnapshotDelivery, SnapshotTransfers } from './snapshot-transfer.ts';
-import { encodeHeader } from '../../stores/snapshots/header.ts';
-import type { SnapshotStore } from '../../stores/snapshots.ts';
+import { encodeHeader } from '../../../base/stores/snapshots/header.ts';
+import type { SnapshotStore } from '../../../base/stores/snapshots/snapshots.ts';
 
 export interface SnapshotSender extends SnapshotTransfers {
   /** Chunks sent since the start. */

@@ -1,9 +1,9 @@
 // Interfaces for sending snapshots to other brokers.
 import type { Observable } from 'rxjs';
-import type { BrokerId, Term } from '../../../core/ids.ts';
-import type { SnapshotMessage } from '../../../streams/snapshot-message.ts';
-import type { Wire } from '../../../streams/wire.ts';
-import type { StoredSnapshot } from '../../stores/snapshots.ts';
+import type { BrokerId, Term } from '../../../../core/base/ids.ts';
+import type { SnapshotMessage } from '../../../../streams/snapshot-message.ts';
+import type { Wire } from '../../../../streams/wire.ts';
+import type { StoredSnapshot } from '../../../base/stores/snapshots/snapshots.ts';
 
 export interface SnapshotDelivery {
   readonly to: BrokerId;

@@ -1,14 +1,14 @@
-// Runs on the leader of a shard: gives hosts without an agent the agent's main metrics, as further series (core/host-figures).
+// Runs on the leader of a shard: gives hosts without an agent the agent's main metrics, as further series (core/data/host-figures).
 //
 //   applied samples of an exporter ─▶ its host is due ─▶ once a second: its plan (figure-plan.ts) ─▶ records ─▶ proposer
 //
 // Invariant: a host has one pass at a time in the log. So the store has all earlier figures when a plan is made.
-import { cached } from '../../../core/cached.ts';
-import type { HostRecord, SampleRecord } from '../../../core/frame.ts';
-import { sourceOf } from '../../../core/host-figures/sources.ts';
-import type { HostId, Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import type { Clock, Timer } from '../../../streams/clock.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import type { HostRecord, SampleRecord } from '../../../../core/data/model/frame.ts';
+import { sourceOf } from '../../../../core/data/host-figures/sources.ts';
+import type { HostId, Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import type { Clock, Timer } from '../../../../streams/time/clock.ts';
 import type { Proposer } from '../proposer.ts';
 import type { SchemaCache } from '../schemas.ts';
 import type { SeriesLimits } from '../series/series-limits.ts';

@@ -4,12 +4,12 @@
 // whose record it removes after a day. Afterwards they are read for all but the deleted ones.
 //
 // Invariant: before the first record is dropped, every deleted host in the files has a record again, which is kept for good.
-import type { HostRecord } from '../../../core/frame.ts';
-import type { HostId, Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import type { Clock, Timer } from '../../../streams/clock.ts';
-import { unlessBusy } from '../../../streams/poll.ts';
-import { repeat } from '../../../streams/repeat.ts';
+import type { HostRecord } from '../../../../core/data/model/frame.ts';
+import type { HostId, Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import type { Clock, Timer } from '../../../../streams/time/clock.ts';
+import { unlessBusy } from '../../../../streams/time/poll.ts';
+import { repeat } from '../../../../streams/time/repeat.ts';
 import type { SeriesStore } from '../series/series-store.ts';
 import type { HotWindow } from '../shard.ts';
 import { hasAgentLabels } from './host-kind.ts';

@@ -1,22 +1,22 @@
-// The figures of one host (core/host-figures), bound to its series in the store. A plan keeps nothing that the store does not have, so a new
+// The figures of one host (core/data/host-figures), bound to its series in the store. A plan keeps nothing that the store does not have, so a new
 // plan, or one of a new leader, continues where the stored figures end. For counters, that may be in the files.
 //
 // Invariant: a figure is computed for a time only when all its inputs have reached that time, or were given up. The series of one scrape
 // arrive in several requests, in any order.
-import { cached } from '../../../core/cached.ts';
-import { type Decimals, roundTo } from '../../../core/decimals.ts';
-import type { SampleRecord, Schema, SeriesDefinition } from '../../../core/frame.ts';
-import { DERIVED_FROM, isDerived, isLikeAgents, type Source } from '../../../core/host-figures/derived.ts';
-import type { Figure, Input, Output } from '../../../core/host-figures/figures.ts';
-import { DIMENSIONS, figuresOf, sourceOf } from '../../../core/host-figures/sources.ts';
-import { hostMetrics } from '../../../core/host-metrics.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { sortedLabels } from '../../../core/names.ts';
-import { identityOf } from '../../../core/prometheus/selector.ts';
-import { isMeasured } from '../../../core/series/sample-record.ts';
-import type { TimesAndValues } from '../../../core/series/sorted-samples.ts';
-import { definitionBytes } from '../../../core/series-codec.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import { type Decimals, roundTo } from '../../../../core/base/text/decimals.ts';
+import type { SampleRecord, Schema, SeriesDefinition } from '../../../../core/data/model/frame.ts';
+import { DERIVED_FROM, isDerived, isLikeAgents, type Source } from '../../../../core/data/host-figures/derived.ts';
+import type { Figure, Input, Output } from '../../../../core/data/host-figures/figures.ts';
+import { DIMENSIONS, figuresOf, sourceOf } from '../../../../core/data/host-figures/sources.ts';
+import { hostMetrics } from '../../../../core/data/model/host-metrics.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { sortedLabels } from '../../../../core/data/model/names.ts';
+import { identityOf } from '../../../../core/data/prometheus/selector.ts';
+import { isMeasured } from '../../../../core/data/series/sample-record.ts';
+import type { TimesAndValues } from '../../../../core/data/series/sorted-samples.ts';
+import { definitionBytes } from '../../../../core/data/model/series-codec.ts';
 import type { SchemaCache } from '../schemas.ts';
 import type { SeriesHost, SeriesStore, StoredSeries } from '../series/series-store.ts';
 

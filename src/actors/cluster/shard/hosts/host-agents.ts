@@ -4,9 +4,9 @@
 //   clone     a a a b a b a b      a continues after b has started
 //
 // An overlap of less than one heartbeat interval is allowed, because a deployment may start the new agent before it stops the old one.
-import type { AgentAddress } from '../../../core/frame.ts';
-import type { HostId, Millis } from '../../../core/ids.ts';
-import type { HostHeartbeat } from '../../../streams/envelope.ts';
+import type { AgentAddress } from '../../../../core/data/model/frame.ts';
+import type { HostId, Millis } from '../../../../core/base/ids.ts';
+import type { HostHeartbeat } from '../../../../streams/envelope.ts';
 
 export interface HostAgents {
   /** Records a heartbeat. Those without an agent, for hosts that report by remote write or OTLP, are ignored. */

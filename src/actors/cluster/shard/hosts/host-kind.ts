@@ -1,11 +1,11 @@
 // Tells a machine from any other source of samples (docs/decisions/0020-a-target-is-not-a-host.md).
-import { cached } from '../../../core/cached.ts';
-import type { HostKind, HostRecord, Schema, SeriesDefinition } from '../../../core/frame.ts';
-import { AGENT_INFO, isDerived } from '../../../core/host-figures/derived.ts';
-import { sourceOf } from '../../../core/host-figures/sources.ts';
-import { NO_HOST, UNNAMED_RESOURCE } from '../../../core/instances.ts';
-import { VERBATIM } from '../../../core/names.ts';
-import { promqlName } from '../../../core/prometheus/names.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import type { HostKind, HostRecord, Schema, SeriesDefinition } from '../../../../core/data/model/frame.ts';
+import { AGENT_INFO, isDerived } from '../../../../core/data/host-figures/derived.ts';
+import { sourceOf } from '../../../../core/data/host-figures/sources.ts';
+import { NO_HOST, UNNAMED_RESOURCE } from '../../../../core/base/instances.ts';
+import { VERBATIM } from '../../../../core/data/model/names.ts';
+import { promqlName } from '../../../../core/data/prometheus/names.ts';
 import type { SeriesHost } from '../series/series-store.ts';
 
 const isOfMachine = (series: SeriesDefinition): boolean => !isDerived(series) && sourceOf(promqlName(series)) !== null;

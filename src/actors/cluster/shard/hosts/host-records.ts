@@ -1,11 +1,11 @@
 // The host records that the leader of a shard works with: the committed ones, plus the changes that it has proposed since. Records are
 // replicated as a whole, so a new record must include proposed changes. Otherwise it would revert them.
-import type { AgentAddress, HostChange, HostKind, HostRecord, HostState } from '../../../core/frame.ts';
-import type { HostId, Millis } from '../../../core/ids.ts';
-import { sameLabels } from '../../../core/names.ts';
-import { type HostJob, sameJobs } from '../../../core/host-jobs.ts';
-import { isAheadOf } from '../../../core/trusted-time.ts';
-import { type HostService, type PortUnits, sameLists } from '../../../core/services/host-service.ts';
+import type { AgentAddress, HostChange, HostKind, HostRecord, HostState } from '../../../../core/data/model/frame.ts';
+import type { HostId, Millis } from '../../../../core/base/ids.ts';
+import { sameLabels } from '../../../../core/data/model/names.ts';
+import { type HostJob, sameJobs } from '../../../../core/data/model/host-jobs.ts';
+import { isAheadOf } from '../../../../core/base/trusted-time.ts';
+import { type HostService, type PortUnits, sameLists } from '../../../../core/data/model/host-service.ts';
 import { sameAgents } from './host-agents.ts';
 import { hasAgentLabels } from './host-kind.ts';
 

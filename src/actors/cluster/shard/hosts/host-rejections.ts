@@ -1,6 +1,6 @@
 // Decides when the reason for a host's rejected rows is shown. Heartbeats bring the reasons from the brokers that rejected the rows.
-import type { HostId, Millis } from '../../../core/ids.ts';
-import type { HostHeartbeat } from '../../../streams/envelope.ts';
+import type { HostId, Millis } from '../../../../core/base/ids.ts';
+import type { HostHeartbeat } from '../../../../streams/envelope.ts';
 
 export interface HostRejections {
   /**

@@ -4,24 +4,24 @@
 //   heartbeats of the shard ─┬▶ events ─▶ routeBy(host) ─▶ the inbox of each host's chart
 //   stored rows, deletions ──┘
 import type { Observable } from 'rxjs';
-import type { AgentAddress, HostChange, HostRecord, HostRows, HostState, SampleRecord } from '../../../core/frame.ts';
-import type { BrokerId, HostId, Millis, ShardId } from '../../../core/ids.ts';
-import { isLeaving } from '../../../core/kubernetes/leaving.ts';
-import { limits } from '../../../core/limits.ts';
-import { isOwnHost } from '../../../core/own-hosts.ts';
-import { isProtocolForwarder } from '../../../core/protocols/reporting-hosts.ts';
-import { isMeasured } from '../../../core/series/sample-record.ts';
-import { sameLists } from '../../../core/services/host-service.ts';
+import type { AgentAddress, HostChange, HostRecord, HostRows, HostState, SampleRecord } from '../../../../core/data/model/frame.ts';
+import type { BrokerId, HostId, Millis, ShardId } from '../../../../core/base/ids.ts';
+import { isLeaving } from '../../../../core/host/kubernetes/leaving.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { isOwnHost } from '../../../../core/data/model/own-hosts.ts';
+import { isProtocolForwarder } from '../../../../core/data/protocols/reporting-hosts.ts';
+import { isMeasured } from '../../../../core/data/series/sample-record.ts';
+import { sameLists } from '../../../../core/data/model/host-service.ts';
 import {
   type HostSessionEffect,
   type HostSessionEvent,
   hostSessionMachine,
   type LostTime,
-} from '../../../machines/host-session.ts';
-import { Channel, consume, routeBy } from '../../../streams/channel.ts';
-import type { Clock, Timer } from '../../../streams/clock.ts';
-import type { HostDuplicate, HostHeartbeat } from '../../../streams/envelope.ts';
-import type { Inspector } from '../../../streams/inspector.ts';
+} from '../../../../machines/host-session.ts';
+import { Channel, consume, routeBy } from '../../../../streams/channel.ts';
+import type { Clock, Timer } from '../../../../streams/time/clock.ts';
+import type { HostDuplicate, HostHeartbeat } from '../../../../streams/envelope.ts';
+import type { Inspector } from '../../../../streams/charts/inspector.ts';
 import { createHostAgents, sameAgents } from './host-agents.ts';
 import type { HostUpdate } from './host-records.ts';
 import { endsUp, hostsWithEndedUp, lastUps, targetState } from './removed-targets.ts';
@@ -30,7 +30,7 @@ import { hasAgentLabels } from './host-kind.ts';
 import { isBetweenReports } from './job-rhythm.ts';
 import { createTargetStates } from './target-states.ts';
 import { createHostRejections } from './host-rejections.ts';
-import { type Running, runMachine } from '../../../streams/run-machine.ts';
+import { type Running, runMachine } from '../../../../streams/charts/run-machine.ts';
 import type { EventFrom, SnapshotFrom } from 'xstate';
 
 /** A batch of heartbeats for one shard. It is ignored unless this broker leads the shard. */
@@ -222,7 +222,7 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
     // The statechart of a host that has just returned is ahead of its record.
     if (isDropped === true || kind === 'target' || (isAway(state) && stateOf(host) === state)) close(host);
     else open(host);
-    // A node that falls silent after it has announced its leaving has not failed. The alerts know that, too (alerts/host-list.ts).
+    // A node that falls silent after it has announced its leaving has not failed. The alerts know that, too (alerts/read/host-list.ts).
     if (stateOf(host) === 'offline' && isLeaving(hosts.get(host))) tell(host, 'remove');
   }
 

@@ -2,10 +2,10 @@
 //
 // Invariant: when a host is deleted, its earlier rows are removed from memory at once, and readers of the log no longer get them. Its
 // record stays for a day, so that subscribers that were away learn of the deletion; or for good, if it hides the files (drop-records.ts).
-import type { AppliedEntry, HostChange, HostRecord } from '../../../core/frame.ts';
-import type { HostId, LogIndex, Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { isAheadOf } from '../../../core/trusted-time.ts';
+import type { AppliedEntry, HostChange, HostRecord } from '../../../../core/data/model/frame.ts';
+import type { HostId, LogIndex, Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { isAheadOf } from '../../../../core/base/trusted-time.ts';
 
 export interface HostTable {
   readonly records: ReadonlyMap<HostId, HostRecord>;

@@ -1,8 +1,8 @@
 // Learns the interval of a job that reports rarely, such as a speed test. Remote write and OTLP do not tell it, so it follows from the samples.
-import type { HostJob } from '../../../core/host-jobs.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { MINUTE_MS } from '../../../core/units.ts';
+import type { HostJob } from '../../../../core/data/model/host-jobs.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { MINUTE_MS } from '../../../../core/base/text/units.ts';
 import type { SeriesStore, StoredSeries } from '../series/series-store.ts';
 
 const { silentMs, rareMs, intervalMaxMs } = limits.jobs;

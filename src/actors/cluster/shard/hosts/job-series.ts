@@ -1,11 +1,11 @@
-// Sorts the series of a host into jobs (core/host-jobs.ts), and finds the labels of each.
-import { cached } from '../../../core/cached.ts';
-import { jobName, SCRAPE_ERROR } from '../../../core/host-jobs.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { sourceOf } from '../../../core/host-figures/sources.ts';
-import type { Labels } from '../../../core/labels.ts';
-import { limits } from '../../../core/limits.ts';
-import { labelOf } from '../../../core/names.ts';
+// Sorts the series of a host into jobs (core/data/model/host-jobs.ts), and finds the labels of each.
+import { cached } from '../../../../core/base/cached.ts';
+import { jobName, SCRAPE_ERROR } from '../../../../core/data/model/host-jobs.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { sourceOf } from '../../../../core/data/host-figures/sources.ts';
+import type { Labels } from '../../../../core/data/model/labels.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { labelOf } from '../../../../core/data/model/names.ts';
 import type { SeriesHost, StoredSeries } from '../series/series-store.ts';
 import { isComputed } from './removed-targets.ts';
 

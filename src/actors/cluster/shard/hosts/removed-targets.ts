@@ -1,10 +1,10 @@
 // Tells whether Prometheus has removed a target, such as a pod that has ended. It then ends `up` with a stale marker. If it cannot reach a
 // target, `up` is 0; if it stops itself, it sends nothing.
-import type { SampleRecord } from '../../../core/frame.ts';
-import { AGENT_INFO, isDerived } from '../../../core/host-figures/derived.ts';
-import type { HostId, Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { STALE } from '../../../core/series/sample-record.ts';
+import type { SampleRecord } from '../../../../core/data/model/frame.ts';
+import { AGENT_INFO, isDerived } from '../../../../core/data/host-figures/derived.ts';
+import type { HostId, Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { STALE } from '../../../../core/data/series/sample-record.ts';
 import type { SeriesStore, StoredSeries } from '../series/series-store.ts';
 
 const isUp = ({ indexed }: StoredSeries): boolean => indexed.definition.metric === 'up';

@@ -5,12 +5,12 @@
 //
 // A target whose jobs report rarely stays online until one of them is overdue (job-rhythm.ts).
 //
-// The broker that takes current samples of a target sends its heartbeats (core/protocols/reporting-hosts.ts). They end when every `up` is 0. Their
+// The broker that takes current samples of a target sends its heartbeats (core/data/protocols/reporting-hosts.ts). They end when every `up` is 0. Their
 // end alone means nothing, because that broker may be the one that has failed.
-import type { HostRecord, HostState } from '../../../core/frame.ts';
-import type { HostId, Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import type { Clock, Timer } from '../../../streams/clock.ts';
+import type { HostRecord, HostState } from '../../../../core/data/model/frame.ts';
+import type { HostId, Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import type { Clock, Timer } from '../../../../streams/time/clock.ts';
 import type { SeriesStore } from '../series/series-store.ts';
 import type { HostUpdate } from './host-records.ts';
 import { isBetweenReports } from './job-rhythm.ts';

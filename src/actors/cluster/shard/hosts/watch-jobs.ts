@@ -1,4 +1,4 @@
-// Runs on the leader of a shard: keeps the jobs of each host in its record (core/host-jobs.ts). Alerts and labels follow from them.
+// Runs on the leader of a shard: keeps the jobs of each host in its record (core/data/model/host-jobs.ts). Alerts and labels follow from them.
 //
 //   a current sample ─▶ reporting ─┬─ no newer sample for a while ─▶ silent
 //                                  └─ a stale marker ──────────────▶ ended
@@ -7,15 +7,15 @@
 //   1. Only a current sample begins a job. It can become silent only after a sample that was taken later, so an import never does.
 //   2. A new leader gives every job the full time again.
 //   3. A job that reports rarely is silent only when its next sample is overdue (job-rhythm.ts).
-import { cached } from '../../../core/cached.ts';
-import type { HostRecord, SampleRecord } from '../../../core/frame.ts';
-import { type HostJob, jobBytes, jobName, sameJobs, sentJobName } from '../../../core/host-jobs.ts';
-import type { HostId, Millis } from '../../../core/ids.ts';
-import { NO_HOST } from '../../../core/instances.ts';
-import { limits } from '../../../core/limits.ts';
-import { seriesKey } from '../../../core/names.ts';
-import { STALE } from '../../../core/series/sample-record.ts';
-import type { Clock, Timer } from '../../../streams/clock.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import type { HostRecord, SampleRecord } from '../../../../core/data/model/frame.ts';
+import { type HostJob, jobBytes, jobName, sameJobs, sentJobName } from '../../../../core/data/model/host-jobs.ts';
+import type { HostId, Millis } from '../../../../core/base/ids.ts';
+import { NO_HOST } from '../../../../core/base/instances.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { seriesKey } from '../../../../core/data/model/names.ts';
+import { STALE } from '../../../../core/data/series/sample-record.ts';
+import type { Clock, Timer } from '../../../../streams/time/clock.ts';
 import type { SeriesStore } from '../series/series-store.ts';
 import { hasAgentLabels } from './host-kind.ts';
 import type { HostUpdate } from './host-records.ts';

@@ -2,11 +2,11 @@
 // zones, or from the founders until the cluster is founded. Brokers that are away are left out if there are enough others.
 // All brokers that have applied the same entries compute the same
 // layout.
-import type { AgreedBroker } from '../../../core/control/agreed-members.ts';
-import type { ControlState } from '../../../core/control/control-state.ts';
-import type { BrokerId, ShardId } from '../../../core/ids.ts';
-import { type Layout, computeLayout } from '../../../core/placement.ts';
-import type { Founding } from '../../stores/identity.ts';
+import type { AgreedBroker } from '../../../../core/features/control/agreed-members.ts';
+import type { ControlState } from '../../../../core/features/control/control-state.ts';
+import type { BrokerId, ShardId } from '../../../../core/base/ids.ts';
+import { type Layout, computeLayout } from '../../../../core/data/cluster/placement.ts';
+import type { Founding } from '../../../base/stores/identity.ts';
 
 export interface Layouts {
   /** The layout for the control group's state as of the last applied entry. It is empty while a joining broker has no state yet. */

@@ -6,18 +6,18 @@
 // Brokers also tell each other a hash of their layout. While a cluster is updated, two versions of vedette may place shards differently. If
 // both moved them, a shard would go back and forth.
 import { Subject, type Observable } from 'rxjs';
-import { hash32 } from '../../../core/hash.ts';
-import type { BrokerId, Millis, ShardId } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import type { Layout } from '../../../core/placement.ts';
-import { isMemberOf } from '../../../machines/raft/membership.ts';
-import { consume } from '../../../streams/channel.ts';
-import type { Clock } from '../../../streams/clock.ts';
-import type { ShardLead, ShardLeads } from '../../../streams/envelope.ts';
+import { hash32 } from '../../../../core/base/hash.ts';
+import type { BrokerId, Millis, ShardId } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import type { Layout } from '../../../../core/data/cluster/placement.ts';
+import { isMemberOf } from '../../../../machines/raft/membership.ts';
+import { consume } from '../../../../streams/channel.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
+import type { ShardLead, ShardLeads } from '../../../../streams/envelope.ts';
 import type { Shard } from '../shard.ts';
 import type { Layouts } from './layout.ts';
 import type { Peers } from '../../peers/peers.ts';
-import { oncePerTurn, repeat } from '../../../streams/repeat.ts';
+import { oncePerTurn, repeat } from '../../../../streams/time/repeat.ts';
 
 export interface ShardLeaders {
   /** The leader of the shard; null if no connected broker claims to lead it. */

@@ -8,18 +8,18 @@
 //      time. Replicas on unreachable brokers do not count.
 //   3. Nothing moves while connected brokers disagree about the layout.
 //   4. Leadership is balanced only after the leaders and the links have been stable for a while.
-import { unreachable } from '../../../core/assert.ts';
-import type { BrokerId, Millis, ShardId, Term } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { type LeadLoads, mayReturnLeadership, nextRebalance } from '../../../machines/lead-balance.ts';
-import { isJoint } from '../../../machines/raft/membership.ts';
-import { nextShardStep, type ShardStep } from '../../../machines/shard-move.ts';
-import type { Clock } from '../../../streams/clock.ts';
+import { unreachable } from '../../../../core/base/assert.ts';
+import type { BrokerId, Millis, ShardId, Term } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { type LeadLoads, mayReturnLeadership, nextRebalance } from '../../../../machines/lead-balance.ts';
+import { isJoint } from '../../../../machines/raft/membership.ts';
+import { nextShardStep, type ShardStep } from '../../../../machines/shard-move.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
 import type { RaftStatus } from '../../raft/raft-group.ts';
 import type { Shard } from '../shard.ts';
 import type { Layouts } from './layout.ts';
 import type { Peers } from '../../peers/peers.ts';
-import { repeat } from '../../../streams/repeat.ts';
+import { repeat } from '../../../../streams/time/repeat.ts';
 import { isLinked } from '../../peers/relay.ts';
 
 export interface ShardMoverPorts {

@@ -21,15 +21,15 @@ import {
   type LogIndex,
   type ShardId,
   shardGroup,
-} from '../../../core/ids.ts';
-import { isMemberOf, isVoterIn } from '../../../machines/raft/membership.ts';
-import { consume } from '../../../streams/channel.ts';
-import type { Clock } from '../../../streams/clock.ts';
-import type { ShardLead } from '../../../streams/envelope.ts';
-import { oncePerTurn } from '../../../streams/repeat.ts';
+} from '../../../../core/base/ids.ts';
+import { isMemberOf, isVoterIn } from '../../../../machines/raft/membership.ts';
+import { consume } from '../../../../streams/channel.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
+import type { ShardLead } from '../../../../streams/envelope.ts';
+import { oncePerTurn } from '../../../../streams/time/repeat.ts';
 import type { Shard, ShardCounters } from '../shard.ts';
-import type { BrokerLog } from '../../stores/log-store.ts';
-import type { SnapshotStore } from '../../stores/snapshots.ts';
+import type { BrokerLog } from '../../../base/stores/log/log-store.ts';
+import type { SnapshotStore } from '../../../base/stores/snapshots/snapshots.ts';
 import type { Layouts } from './layout.ts';
 
 export interface ShardReplicas {

@@ -5,9 +5,9 @@
 // A sample changes only the leaf that it falls into, so its cost does not depend on the order or the number of the others.
 //
 // Invariant: of two samples with the same time, the pending one counts.
-import type { Millis } from '../../../core/ids.ts';
-import { ColumnCursor, columnBytesMax } from '../../../core/series/column-codec.ts';
-import { clip, NO_SAMPLES, overlaid, type TimesAndValues } from '../../../core/series/sorted-samples.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { ColumnCursor, columnBytesMax } from '../../../../core/data/series/column-codec.ts';
+import { clip, NO_SAMPLES, overlaid, type TimesAndValues } from '../../../../core/data/series/sorted-samples.ts';
 
 /** As many as a head of series-memory.ts has. */
 const PENDING_SAMPLES = 32;

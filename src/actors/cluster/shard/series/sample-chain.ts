@@ -2,8 +2,8 @@
 //
 // Most series are scraped at regular times, and many never change. So a head keeps only its first time, its step and its first value, until
 // a sample differs from them. Only then does it take a slot for all its times, or for all its values.
-import type { Millis } from '../../../core/ids.ts';
-import { NO_SLOT, Slots } from '../../../core/series/slots.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { NO_SLOT, Slots } from '../../../../core/data/series/slots.ts';
 import type { LateSamples } from './late-samples.ts';
 
 /** With 32 samples, the fixed 30 bytes of a chunk are about one for each. */

@@ -2,10 +2,10 @@
 // series, which one comparison shows. Only the rest are looked up. It also refuses new series beyond the limits (series-limits.ts).
 //
 // Invariant: a refused series leaves nothing behind: neither in the store, nor in a schema that the log does not have yet.
-import { cached } from '../../../core/cached.ts';
-import type { SampleRecord, Schema } from '../../../core/frame.ts';
-import type { BrokerId, HostId, Millis } from '../../../core/ids.ts';
-import { selectSamples, STALE, timeAt } from '../../../core/series/sample-record.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import type { SampleRecord, Schema } from '../../../../core/data/model/frame.ts';
+import type { BrokerId, HostId, Millis } from '../../../../core/base/ids.ts';
+import { selectSamples, STALE, timeAt } from '../../../../core/data/series/sample-record.ts';
 import type { RefusedSamples } from '../row-proposal.ts';
 import type { SchemaCache } from '../schemas.ts';
 import { SchemaPart } from './schema-part.ts';

@@ -1,6 +1,6 @@
 // A schema with only some of the series of another one, for records whose own schema must not go into the log.
-import type { SampleRecord, Schema, SeriesDefinition } from '../../../core/frame.ts';
-import { selectSamples } from '../../../core/series/sample-record.ts';
+import type { SampleRecord, Schema, SeriesDefinition } from '../../../../core/data/model/frame.ts';
+import { selectSamples } from '../../../../core/data/series/sample-record.ts';
 
 export class SchemaPart {
   readonly #schema: Schema;

@@ -1,12 +1,12 @@
 // Counts the active series of shards by their labels in PromQL: those of other programs, and those in the newest rows of agents.
-import { cached } from '../../../core/cached.ts';
-import type { Schema } from '../../../core/frame.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { labelsOf } from '../../../core/prometheus/selector.ts';
-import { instanceOf } from '../../../core/prometheus/series.ts';
-import type { Labels } from '../../../core/promql/samples.ts';
-import { each, type Work } from '../../../core/work.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import type { Schema } from '../../../../core/data/model/frame.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { labelsOf } from '../../../../core/data/prometheus/selector.ts';
+import { instanceOf } from '../../../../core/data/prometheus/series.ts';
+import type { Labels } from '../../../../core/data/promql/samples.ts';
+import { each, type Work } from '../../../../core/base/work.ts';
 import type { Shard } from '../shard.ts';
 
 /** The units of work for adding the labels of one series. */

@@ -1,8 +1,8 @@
 // The limits on active series. Only the leader of a shard applies them, so its replicas always store the same samples.
-import type { HostId } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { withSpare } from '../../../core/spare-room.ts';
-import { sizeText } from '../../../core/units.ts';
+import type { HostId } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { withSpare } from '../../../../core/data/cluster/spare-room.ts';
+import { sizeText } from '../../../../core/base/text/units.ts';
 
 export interface SeriesLimits {
   readonly perHost: number;
@@ -10,7 +10,7 @@ export interface SeriesLimits {
   readonly perBroker: number;
   /** For the labels and the index of all series in this broker's memory. */
   readonly bytes: number;
-  /** True if the host may exceed the limits of the broker a little (core/spare-room.ts). */
+  /** True if the host may exceed the limits of the broker a little (core/data/cluster/spare-room.ts). */
   readonly hasSpare?: (host: HostId) => boolean;
 }
 

@@ -3,7 +3,7 @@
 //   sample ─▶ head ─▶ chunk, at the end of the newest slab ─▶ … ─▶ the oldest slab is evicted
 //     └─ not newer than all others of its series ─▶ late-samples.ts ─▶ evicted before a slab with newer samples
 //
-//   chunk: | distance to the chunk before | distance of its jump | last time | samples | times | values |      (core/series/column-codec.ts)
+//   chunk: | distance to the chunk before | distance of its jump | last time | samples | times | values |      (core/data/series/column-codec.ts)
 //
 // The chunks of a series are numbered from 1. A jump leads to the chunk whose number lacks the lowest bit: from 12 to 8, and from 8 to none.
 // So a read finds an old time in a few steps.
@@ -12,10 +12,10 @@
 //   1. Times ascend through the chunks of a series, and on through its head.
 //   2. Of two samples with the same time, the one that was added later counts.
 //   3. A series has all its samples that are newer than the `floor` of its host.
-import type { Millis } from '../../../core/ids.ts';
-import { ColumnCursor, columnBytesMax } from '../../../core/series/column-codec.ts';
-import { NO_SAMPLES, overlaid, type TimesAndValues } from '../../../core/series/sorted-samples.ts';
-import type { Work } from '../../../core/work.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { ColumnCursor, columnBytesMax } from '../../../../core/data/series/column-codec.ts';
+import { NO_SAMPLES, overlaid, type TimesAndValues } from '../../../../core/data/series/sorted-samples.ts';
+import type { Work } from '../../../../core/base/work.ts';
 import { LATE_BYTES, LateSamples } from './late-samples.ts';
 import { ChainSlots, type HasFloor, HEAD_SAMPLES, type SampleChain } from './sample-chain.ts';
 

@@ -1,18 +1,18 @@
 // The series store in the snapshot of a shard. Each chunk is | format 3 (1 byte) | SeriesState |
 //
-//   samples of a host:   | number of the definition | samples | times | values | …        (core/series/column-codec.ts)
+//   samples of a host:   | number of the definition | samples | times | values | …        (core/data/series/column-codec.ts)
 //
 // Definitions are numbered through the whole snapshot, and each is in the first chunk that uses it.
 //
 // The store goes on changing while the chunks are written, so they may have samples of later entries. These are committed, and applying them
 // again changes nothing. Samples may also leave memory meanwhile, so the floor of a host is written after its samples.
-import { assert } from '../../../core/assert.ts';
-import type { SeriesDefinition } from '../../../core/frame.ts';
-import type { HostId, Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { vedette } from '../../../core/proto.ts';
-import { ColumnCursor, columnBytesMax } from '../../../core/series/column-codec.ts';
-import { definitionBytes, seriesFromProto, seriesToProto } from '../../../core/series-codec.ts';
+import { assert } from '../../../../core/base/assert.ts';
+import type { SeriesDefinition } from '../../../../core/data/model/frame.ts';
+import type { HostId, Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { vedette } from '../../../../core/data/proto/proto.ts';
+import { ColumnCursor, columnBytesMax } from '../../../../core/data/series/column-codec.ts';
+import { definitionBytes, seriesFromProto, seriesToProto } from '../../../../core/data/model/series-codec.ts';
 import { raiseFloor } from './series-memory.ts';
 import type { SeriesHost, SeriesStore } from './series-store.ts';
 

@@ -4,15 +4,15 @@
 //                     ▲──────────────a sample──────────────────┘
 //
 // Each replica decides by itself when series end and leave memory. That changes where a query finds samples, but not which it finds.
-import { cached } from '../../../core/cached.ts';
-import type { SampleRecord, Schema, SeriesDefinition } from '../../../core/frame.ts';
-import type { HostId, Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { definitionHeapMax } from '../../../core/series/definition-pool.ts';
-import { STALE, timeAt } from '../../../core/series/sample-record.ts';
-import { type Indexed, SeriesIndex } from '../../../core/series/series-index.ts';
-import type { TimesAndValues } from '../../../core/series/sorted-samples.ts';
-import { isImpossible } from '../../../core/trusted-time.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import type { SampleRecord, Schema, SeriesDefinition } from '../../../../core/data/model/frame.ts';
+import type { HostId, Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { definitionHeapMax } from '../../../../core/data/series/definition-pool.ts';
+import { STALE, timeAt } from '../../../../core/data/series/sample-record.ts';
+import { type Indexed, SeriesIndex } from '../../../../core/data/series/series-index.ts';
+import type { TimesAndValues } from '../../../../core/data/series/sorted-samples.ts';
+import { isImpossible } from '../../../../core/base/trusted-time.ts';
 import { type ChainSlots, SampleChain } from './sample-chain.ts';
 import type { SeriesLimits, SeriesUse } from './series-limits.ts';
 import { raiseFloor, type SeriesMemory } from './series-memory.ts';

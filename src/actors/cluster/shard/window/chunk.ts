@@ -1,8 +1,8 @@
-// The writer's view of a chunk: up to 32 rows of one host and schema in shared memory (layout: core/compute/slab.ts).
-import { PackedChunks } from '../../../core/compute/packed-chunk.ts';
-import { CHUNK_ROWS, chunkLength, Slab } from '../../../core/compute/slab.ts';
-import type { Schema } from '../../../core/frame.ts';
-import type { Millis } from '../../../core/ids.ts';
+// The writer's view of a chunk: up to 32 rows of one host and schema in shared memory (layout: core/data/compute/slab.ts).
+import { PackedChunks } from '../../../../core/data/compute/packed-chunk.ts';
+import { CHUNK_ROWS, chunkLength, Slab } from '../../../../core/data/compute/slab.ts';
+import type { Schema } from '../../../../core/data/model/frame.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
 
 /** A host's window. */
 export interface ChunkOwner {

@@ -8,11 +8,11 @@
 //      chunk if a later chunk has a row with the same time and one of its series.
 //   3. All shards of a broker share one memory budget. At its limit the oldest chunks are packed or evicted, whichever shard they belong
 //      to. Reads of evicted times report that rows are missing.
-import type { HostRows, Schema, SeriesDefinition } from '../../../core/frame.ts';
-import type { HostId, Millis } from '../../../core/ids.ts';
-import { pack, unpack } from '../../../core/series-codec.ts';
-import { limits } from '../../../core/limits.ts';
-import { isImpossible } from '../../../core/trusted-time.ts';
+import type { HostRows, Schema, SeriesDefinition } from '../../../../core/data/model/frame.ts';
+import type { HostId, Millis } from '../../../../core/base/ids.ts';
+import { pack, unpack } from '../../../../core/data/model/series-codec.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { isImpossible } from '../../../../core/base/trusted-time.ts';
 import type { HotWindow, WindowColumn, WindowRead } from '../shard.ts';
 import type { Chunk, ChunkOwner } from './chunk.ts';
 import { readSeries, schemasIn } from './read-series.ts';

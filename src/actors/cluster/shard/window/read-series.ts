@@ -1,6 +1,6 @@
 // The samples of a host, series by series.
-import type { Schema, SeriesDefinition } from '../../../core/frame.ts';
-import type { Millis } from '../../../core/ids.ts';
+import type { Schema, SeriesDefinition } from '../../../../core/data/model/frame.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
 import type { Chunk } from './chunk.ts';
 
 export interface SampledSeries {

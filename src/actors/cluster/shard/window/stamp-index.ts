@@ -1,5 +1,5 @@
 // Finds the log entry for a time. It remembers the timestamps of some entries, called marks. The longer the log, the further apart they are.
-import type { LogIndex, Millis } from '../../../core/ids.ts';
+import type { LogIndex, Millis } from '../../../../core/base/ids.ts';
 
 export interface StampIndex {
   /** Notes the timestamp of an entry. Timestamps decrease only after a clock was wrong. */

@@ -9,10 +9,10 @@
 //   3. Entries that all readers have taken are removed soon. Otherwise they would outlive the young generation of the heap, and pile up as
 //      garbage until the next full collection.
 import type { Subscription } from 'rxjs';
-import type { AppliedEntry } from '../../../core/frame.ts';
-import type { LogIndex } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { consume } from '../../../streams/channel.ts';
+import type { AppliedEntry } from '../../../../core/data/model/frame.ts';
+import type { LogIndex } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { consume } from '../../../../streams/channel.ts';
 import { recordsBytes } from '../rows-codec.ts';
 import type { Shard } from '../shard.ts';
 

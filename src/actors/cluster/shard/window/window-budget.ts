@@ -1,5 +1,5 @@
 // The memory of all hot windows of a broker. Chunks are allocated in slabs of shared memory, which worker threads read in place.
-// core/compute/slab.ts has their layout: the header of a chunk names its host and its schema by numbers.
+// core/data/compute/slab.ts has their layout: the header of a chunk names its host and its schema by numbers.
 //
 //   new chunk ─▶ slabs of plain chunks ──by age, or at the limit──▶ slabs of packed chunks ──by age, or at the limit──▶ evicted
 //                         └──────────────────if it is hours old───────────────────────────────────────────────────────────▲
@@ -10,12 +10,12 @@
 //      up, older chunks leave early.
 //   2. Rows that a query may be reading are not overwritten. Slabs and host numbers are reused only when every query that started before
 //      they were freed has ended.
-import { packedLengthMax } from '../../../core/compute/packed-chunk.ts';
-import { CHUNK_ROWS, chunkLength } from '../../../core/compute/slab.ts';
-import type { Schema } from '../../../core/frame.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { HOUR_MS, MINUTE_MS } from '../../../core/units.ts';
-import type { Work } from '../../../core/work.ts';
+import { packedLengthMax } from '../../../../core/data/compute/packed-chunk.ts';
+import { CHUNK_ROWS, chunkLength } from '../../../../core/data/compute/slab.ts';
+import type { Schema } from '../../../../core/data/model/frame.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { HOUR_MS, MINUTE_MS } from '../../../../core/base/text/units.ts';
+import type { Work } from '../../../../core/base/work.ts';
 import { Chunk, type ChunkOwner, SlabInUse } from './chunk.ts';
 import { createActiveReads } from '../active-reads.ts';
 

@@ -1,14 +1,14 @@
 // The rule files of prometheus.yml, and where alerts go: as alertmanager.yml says, or else to the Alertmanagers of prometheus.yml.
-import { routeTreeKind, TREE_NAME } from '../../../core/alerts/alertmanager/route-tree.ts';
-import { receiverKind } from '../../../core/alerts/kinds.ts';
-import type { ServedKind } from '../../../core/control/document-kind.ts';
-import { VedetteError } from '../../../core/errors.ts';
-import { limits } from '../../../core/limits.ts';
-import type { Config } from '../../../core/scrape-targets/config.ts';
-import { ageText, MINUTE_MS } from '../../../core/units.ts';
-import { sleep } from '../../../streams/sleep.ts';
-import type { ConfigFile } from '../../agent/scrape/config-ports.ts';
-import { type LoadedConfig, loadConfig, readMatching, readTexts, type Texts } from '../../agent/scrape/load-config.ts';
+import { routeTreeKind, TREE_NAME } from '../../../../core/alerts/alertmanager/route-tree.ts';
+import { receiverKind } from '../../../../core/alerts/kinds.ts';
+import type { ServedKind } from '../../../../core/features/control/document-kind.ts';
+import { VedetteError } from '../../../../core/base/errors.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import type { Config } from '../../../../core/host/scrape-targets/config.ts';
+import { ageText, MINUTE_MS } from '../../../../core/base/text/units.ts';
+import { sleep } from '../../../../streams/time/sleep.ts';
+import type { ConfigFile } from '../../../agent/watch/scrape/config-ports.ts';
+import { type LoadedConfig, loadConfig, readMatching, readTexts, type Texts } from '../../../agent/watch/scrape/load-config.ts';
 import { type ApplyOptions, planChanges } from '../plan-changes.ts';
 import { emptyRuleFile, type RuleFile } from '../rule-file.ts';
 import { askAbout } from '../stored-documents.ts';

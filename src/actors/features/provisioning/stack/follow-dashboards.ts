@@ -1,10 +1,10 @@
 // Grafana's provisioned dashboards. A file never replaces a dashboard that came from elsewhere.
 import { parse } from 'node:path';
-import { dashboardKind } from '../../../core/dashboards/dashboard.ts';
-import { nameFrom } from '../../../core/dashboards/grafana/translate.ts';
-import { describeError, VedetteError } from '../../../core/errors.ts';
-import { countText } from '../../../core/units.ts';
-import { md5 } from '../../agent/scrape/load-config.ts';
+import { dashboardKind } from '../../../../core/features/saved-dashboards/dashboard.ts';
+import { nameFrom } from '../../../../core/features/saved-dashboards/grafana/translate.ts';
+import { describeError, VedetteError } from '../../../../core/base/errors.ts';
+import { countText } from '../../../../core/base/text/units.ts';
+import { md5 } from '../../../agent/watch/scrape/load-config.ts';
 import { checkCurrent, leavesOutcomeOpen, readList, storeDocument } from '../stored-documents.ts';
 import { deleteDocument } from './follow-alerts.ts';
 import type { Part, Stack } from './follow.ts';

@@ -3,13 +3,13 @@
 // Invariants
 //   1. A file that is broken or unreadable changes nothing: what it last stored stays, and the other files are still followed.
 //   2. Only what came from these files is deleted. `Applied` knows that, also after a restart.
-import type { Translation } from '../../../core/dashboards/grafana/translate.ts';
-import { describeError } from '../../../core/errors.ts';
-import { limits } from '../../../core/limits.ts';
-import { poll } from '../../../streams/poll.ts';
-import { sleep } from '../../../streams/sleep.ts';
-import type { ConfigPorts } from '../../agent/scrape/config-ports.ts';
-import type { AskBrokers } from '../../api/table/json.ts';
+import type { Translation } from '../../../../core/features/saved-dashboards/grafana/translate.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { poll } from '../../../../streams/time/poll.ts';
+import { sleep } from '../../../../streams/time/sleep.ts';
+import type { ConfigPorts } from '../../../agent/watch/scrape/config-ports.ts';
+import type { AskBrokers } from '../../../base/api/table/json.ts';
 import type { RuleFile } from '../rule-file.ts';
 
 /** The functions throw if a file cannot be read or written. */

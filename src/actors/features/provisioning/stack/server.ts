@@ -8,15 +8,15 @@
 // The log never has a token, because many stacks send their logs to a place that everybody reads.
 import { join } from 'node:path';
 import { firstValueFrom, Subject } from 'rxjs';
-import { describeError } from '../../../core/errors.ts';
-import { limits } from '../../../core/limits.ts';
-import { DAY_MS } from '../../../core/units.ts';
-import { repeat } from '../../../streams/repeat.ts';
-import { sleep } from '../../../streams/sleep.ts';
-import { idIn } from '../../access/tokens.ts';
-import type { ConfigFile } from '../../agent/scrape/config-ports.ts';
-import type { AskBrokers } from '../../api/table/json.ts';
-import { type ChildSpec, type Supervisor, refusal } from '../../processes/supervisor.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { DAY_MS } from '../../../../core/base/text/units.ts';
+import { repeat } from '../../../../streams/time/repeat.ts';
+import { sleep } from '../../../../streams/time/sleep.ts';
+import { idIn } from '../../../cluster/access/tokens.ts';
+import type { ConfigFile } from '../../../agent/watch/scrape/config-ports.ts';
+import type { AskBrokers } from '../../../base/api/table/json.ts';
+import { type ChildSpec, type Supervisor, refusal } from '../../../base/processes/supervisor.ts';
 import { alertParts } from './follow-alerts.ts';
 import { dashboardsPart } from './follow-dashboards.ts';
 import { follow, openApplied, type StackPorts } from './follow.ts';

@@ -1,14 +1,14 @@
 // Reads everything in some blocks, a few metrics at a time: for merging, for Parquet and for SQL. Any damage ends the read.
-import { type BlockFile, type Chunk, MARKS, ROLLUPS, SAMPLES } from '../../../core/blocks/format.ts';
-import { ROLLUP_COLUMNS, type Rollups } from '../../../core/blocks/rollup-chunk.ts';
-import { byFirstTime, type LoadedChunks, Unpacker } from '../../../core/blocks/unpacker.ts';
-import { cached } from '../../../core/cached.ts';
-import { compareTexts } from '../../../core/history/definitions.ts';
-import type { SeriesChunks } from '../../../core/history/found-series.ts';
-import type { RunDefinition } from '../../../core/history/series-runs.ts';
-import type { HostId } from '../../../core/ids.ts';
-import type { TimesAndValues } from '../../../core/series/sorted-samples.ts';
-import { finish } from '../../../core/work.ts';
+import { type BlockFile, type Chunk, MARKS, ROLLUPS, SAMPLES } from '../../../../core/data/blocks/format.ts';
+import { ROLLUP_COLUMNS, type Rollups } from '../../../../core/data/blocks/rollup-chunk.ts';
+import { byFirstTime, type LoadedChunks, Unpacker } from '../../../../core/data/blocks/unpacker.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import { compareTexts } from '../../../../core/data/history/definitions.ts';
+import type { SeriesChunks } from '../../../../core/data/history/found-series.ts';
+import type { RunDefinition } from '../../../../core/data/history/series-runs.ts';
+import type { HostId } from '../../../../core/base/ids.ts';
+import type { TimesAndValues } from '../../../../core/data/series/sorted-samples.ts';
+import { finish } from '../../../../core/base/work.ts';
 import type { BlockCache } from './block-cache.ts';
 import { BlockRead, type SeriesFilter, SeriesTable } from './block-read.ts';
 

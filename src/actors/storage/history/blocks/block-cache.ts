@@ -9,15 +9,15 @@ import {
   type PagePlace,
   parseDirectory,
   parsePage,
-} from '../../../core/blocks/block-index.ts';
-import { type BlockFile, type BlockTools, checkPiece, damaged, type Piece } from '../../../core/blocks/format.ts';
-import { StoredDefinitions, type StoredMetric } from '../../../core/blocks/stored-definitions.ts';
-import { describeError } from '../../../core/errors.ts';
-import { limits } from '../../../core/limits.ts';
-import { mapped } from '../../../core/work.ts';
-import { createQueryQueue } from '../../../streams/concurrency.ts';
-import { type Pace, runPaced } from '../../../streams/run-work.ts';
-import type { Disk, DiskFile } from '../../stores/disk.ts';
+} from '../../../../core/data/blocks/block-index.ts';
+import { type BlockFile, type BlockTools, checkPiece, damaged, type Piece } from '../../../../core/data/blocks/format.ts';
+import { StoredDefinitions, type StoredMetric } from '../../../../core/data/blocks/stored-definitions.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { mapped } from '../../../../core/base/work.ts';
+import { createQueryQueue } from '../../../../streams/concurrency.ts';
+import { type Pace, runPaced } from '../../../../streams/run-work.ts';
+import type { Disk, DiskFile } from '../../../base/stores/disk/disk.ts';
 import { Kept } from './kept.ts';
 
 export interface OpenBlock extends Directory<StoredMetric> {

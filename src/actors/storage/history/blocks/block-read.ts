@@ -1,10 +1,10 @@
 // One read of blocks: finds the chunks of some series in their indexes, and loads them a few megabytes at a time.
 //
-//   directory ─ hosts and metrics ─▶ pages ─ labels and times ─▶ chunks ─▶ loaded and checked ─▶ core/blocks/unpacker.ts
+//   directory ─ hosts and metrics ─▶ pages ─ labels and times ─▶ chunks ─▶ loaded and checked ─▶ core/data/blocks/unpacker.ts
 //
 // Invariant: a piece that fails is read once more, alone. If it fails again, it is left out, and the owner of the read hears of it.
-import { labelsIn, type Page, type PagePlace } from '../../../core/blocks/block-index.ts';
-import { Malformed } from '../../../core/blocks/bytes.ts';
+import { labelsIn, type Page, type PagePlace } from '../../../../core/data/blocks/block-index.ts';
+import { Malformed } from '../../../../core/data/blocks/bytes.ts';
 import {
   type BlockFile,
   checkPiece,
@@ -14,19 +14,19 @@ import {
   type Piece,
   PieceReader,
   type Timeline,
-} from '../../../core/blocks/format.ts';
-import type { StoredDefinition, StoredMetric } from '../../../core/blocks/stored-definitions.ts';
-import type { LoadedChunks } from '../../../core/blocks/unpacker.ts';
-import { cached } from '../../../core/cached.ts';
-import { VedetteError } from '../../../core/errors.ts';
-import type { SeriesChunks } from '../../../core/history/found-series.ts';
-import { firstAtLeast, type RunDefinition } from '../../../core/history/series-runs.ts';
-import type { HostId, Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { identityOf } from '../../../core/prometheus/selector.ts';
-import { NO_SAMPLES } from '../../../core/series/sorted-samples.ts';
-import { SLICE, type Work } from '../../../core/work.ts';
-import { type Pace, runPaced } from '../../../streams/run-work.ts';
+} from '../../../../core/data/blocks/format.ts';
+import type { StoredDefinition, StoredMetric } from '../../../../core/data/blocks/stored-definitions.ts';
+import type { LoadedChunks } from '../../../../core/data/blocks/unpacker.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import { VedetteError } from '../../../../core/base/errors.ts';
+import type { SeriesChunks } from '../../../../core/data/history/found-series.ts';
+import { firstAtLeast, type RunDefinition } from '../../../../core/data/history/series-runs.ts';
+import type { HostId, Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { identityOf } from '../../../../core/data/prometheus/selector.ts';
+import { NO_SAMPLES } from '../../../../core/data/series/sorted-samples.ts';
+import { SLICE, type Work } from '../../../../core/base/work.ts';
+import { type Pace, runPaced } from '../../../../streams/run-work.ts';
 import { type BlockCache, type OpenBlock, rangesOf } from './block-cache.ts';
 
 /** The tests are called for every block, so slow ones should remember their answers. */

@@ -1,17 +1,17 @@
 // Turns the selectors of queries into filters for blocks, and applies them to the samples that are in no block yet.
-import type { StoredMetric } from '../../../core/blocks/stored-definitions.ts';
-import { cached } from '../../../core/cached.ts';
-import type { SelectedHost, Selection } from '../../../core/history/found-series.ts';
-import type { HostEntry } from '../../../core/history/host-entries.ts';
-import { recentRuns } from '../../../core/history/recent-runs.ts';
-import type { RunDefinition } from '../../../core/history/series-runs.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { matchNames, matchSeries, parseSelector } from '../../../core/names.ts';
-import { labelsOf } from '../../../core/prometheus/selector.ts';
-import { isBoundLabel } from '../../../core/promql/bound-labels.ts';
-import { resolved } from '../../../core/promql/matchers.ts';
-import { between, overlaid } from '../../../core/series/sorted-samples.ts';
-import type { Work } from '../../../core/work.ts';
+import type { StoredMetric } from '../../../../core/data/blocks/stored-definitions.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import type { SelectedHost, Selection } from '../../../../core/data/history/found-series.ts';
+import type { HostEntry } from '../../../../core/data/history/host-entries.ts';
+import { recentRuns } from '../../../../core/data/history/recent-runs.ts';
+import type { RunDefinition } from '../../../../core/data/history/series-runs.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { matchNames, matchSeries, parseSelector } from '../../../../core/data/model/names.ts';
+import { labelsOf } from '../../../../core/data/prometheus/selector.ts';
+import { isBoundLabel } from '../../../../core/data/promql/bound-labels.ts';
+import { resolved } from '../../../../core/data/promql/matchers.ts';
+import { between, overlaid } from '../../../../core/data/series/sorted-samples.ts';
+import type { Work } from '../../../../core/base/work.ts';
 import type { SeriesFilter, SeriesTable } from './block-read.ts';
 
 type Tests = Pick<SeriesFilter, 'metric' | 'series' | 'needles'>;
@@ -57,7 +57,7 @@ function compile(selector: Selection['selector']): Tests {
   };
 }
 
-/** @param metrics series selectors (core/names.ts). @param field for errors. */
+/** @param metrics series selectors (core/data/model/names.ts). @param field for errors. */
 export function metricTests(metrics: readonly string[], field?: string): Tests {
   const isWanted = matchSeries(metrics, field);
   const isNamed = matchNames(metrics.map((selector) => parseSelector(selector, field).name));

@@ -1,11 +1,11 @@
 // Lists the series in blocks, or the names or values of their labels. It reads only indexes.
-import type { SeriesDefinition } from '../../../core/frame.ts';
-import type { FoundSeries, TooMany } from '../../../core/history/found-series.ts';
-import type { HostId, Millis } from '../../../core/ids.ts';
-import { labelsOf, labelTexts } from '../../../core/prometheus/selector.ts';
-import { instanceOf } from '../../../core/prometheus/series.ts';
-import { each, mapped } from '../../../core/work.ts';
-import { runPaced } from '../../../streams/run-work.ts';
+import type { SeriesDefinition } from '../../../../core/data/model/frame.ts';
+import type { FoundSeries, TooMany } from '../../../../core/data/history/found-series.ts';
+import type { HostId, Millis } from '../../../../core/base/ids.ts';
+import { labelsOf, labelTexts } from '../../../../core/data/prometheus/selector.ts';
+import { instanceOf } from '../../../../core/data/prometheus/series.ts';
+import { each, mapped } from '../../../../core/base/work.ts';
+import { runPaced } from '../../../../streams/run-work.ts';
 import type { HistorySeries } from '../history-store.ts';
 import { EVERYTHING } from './all-series.ts';
 import { type BlockRead, type SeriesFilter, SeriesTable } from './block-read.ts';

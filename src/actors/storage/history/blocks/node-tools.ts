@@ -1,9 +1,9 @@
 // The tools for blocks in Node.js.
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
-import type { Unpack } from '../../../core/blocks/column.ts';
-import type { BlockTools } from '../../../core/blocks/format.ts';
-import { unpackColumn } from '../../../core/blocks/unpack-column.ts';
-import { crc32c, nativeUnpack } from '../../stores/native-functions.ts';
+import type { Unpack } from '../../../../core/data/blocks/column.ts';
+import type { BlockTools } from '../../../../core/data/blocks/format.ts';
+import { unpackColumn } from '../../../../core/data/blocks/unpack-column.ts';
+import { crc32c, nativeUnpack } from '../../../base/stores/native-functions.ts';
 
 /** The addon is used for at least this many values. For fewer, the call costs more than it saves. */
 const NATIVE_VALUES_MIN = 12;

@@ -1,15 +1,15 @@
 // Finds the samples that a PromQL selector matches in the blocks of a shard.
-import { type Chunk, countOf } from '../../../core/blocks/format.ts';
-import type { LoadedChunks } from '../../../core/blocks/unpacker.ts';
-import { cached } from '../../../core/cached.ts';
-import type { FiledSeries, FoundSamples, SeriesChunks, TooMany } from '../../../core/history/found-series.ts';
-import { FiledReader, type Reading } from '../../../core/history/read-filed.ts';
-import { expiredThrough, isRolledUp, isRollups } from '../../../core/history/spans.ts';
-import type { HostId, Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { NO_SAMPLES } from '../../../core/series/sorted-samples.ts';
-import { each, mapped, type Work } from '../../../core/work.ts';
-import { runPaced } from '../../../streams/run-work.ts';
+import { type Chunk, countOf } from '../../../../core/data/blocks/format.ts';
+import type { LoadedChunks } from '../../../../core/data/blocks/unpacker.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import type { FiledSeries, FoundSamples, SeriesChunks, TooMany } from '../../../../core/data/history/found-series.ts';
+import { FiledReader, type Reading } from '../../../../core/data/history/read-filed.ts';
+import { expiredThrough, isRolledUp, isRollups } from '../../../../core/data/history/spans.ts';
+import type { HostId, Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { NO_SAMPLES } from '../../../../core/data/series/sorted-samples.ts';
+import { each, mapped, type Work } from '../../../../core/base/work.ts';
+import { runPaced } from '../../../../streams/run-work.ts';
 import type { HistorySamples } from '../history-store.ts';
 import { type BlockRead, SeriesTable } from './block-read.ts';
 import { addRecent, filterOf, promqlTests } from './filters.ts';

@@ -1,8 +1,8 @@
 // What a query gets of the files of one shard.
-import type { BlockFile } from '../../../core/blocks/format.ts';
-import type { FileTimes } from '../../../core/history/files.ts';
-import type { KeptRange } from '../../../core/history/spans.ts';
-import type { Millis } from '../../../core/ids.ts';
+import type { BlockFile } from '../../../../core/data/blocks/format.ts';
+import type { FileTimes } from '../../../../core/data/history/files.ts';
+import type { KeptRange } from '../../../../core/data/history/spans.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
 
 export interface TimedBlock extends BlockFile, FileTimes {}
 

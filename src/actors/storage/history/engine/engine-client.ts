@@ -1,14 +1,14 @@
 // The history engine as a broker sees it: calls to a child process that starts when it is needed, and ends when it is idle. The statechart
 // is in machines/on-demand-process.ts.
-import { unavailable } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
-import { type OnDemandProcessEffect, onDemandProcessMachine } from '../../machines/on-demand-process.ts';
-import { doing } from '../../streams/activity.ts';
-import { backoffDelay } from '../../streams/backoff.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
-import type { Inspector } from '../../streams/inspector.ts';
-import type { Random } from '../../streams/random.ts';
-import { runMachine } from '../../streams/run-machine.ts';
+import { unavailable } from '../../../../core/base/errors.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { type OnDemandProcessEffect, onDemandProcessMachine } from '../../../../machines/on-demand-process.ts';
+import { doing } from '../../../../streams/activity.ts';
+import { backoffDelay } from '../../../../streams/time/backoff.ts';
+import type { Clock, Timer } from '../../../../streams/time/clock.ts';
+import type { Inspector } from '../../../../streams/charts/inspector.ts';
+import type { Random } from '../../../../streams/random.ts';
+import { runMachine } from '../../../../streams/charts/run-machine.ts';
 import { type EngineAnswer, type EngineCall, errorFromMessage } from './engine-messages.ts';
 import type { HistoryEngine } from './history-engine.ts';
 
@@ -17,7 +17,7 @@ export interface EngineProcess {
   kill(): void;
 }
 
-/** Starts child processes. transports/engine-processes.ts implements it. */
+/** Starts child processes. transports/host/engine-processes.ts implements it. */
 export interface EngineProcesses {
   /** The resident memory of the broker. A start copies the tables of its pages, and the broker stands still meanwhile. */
   parentBytes?(): number;

@@ -1,5 +1,5 @@
 // Messages between a broker and the child process of its history.
-import { type ErrorCode, VedetteError } from '../../core/errors.ts';
+import { type ErrorCode, VedetteError } from '../../../../core/base/errors.ts';
 import type { HistoryEngine } from './history-engine.ts';
 
 export interface EngineCall {

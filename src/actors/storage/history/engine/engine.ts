@@ -1,9 +1,9 @@
 // The history engine: writes and merges blocks, and leaves Parquet to parquet/, which it loads on demand.
-import type { BlockTools } from '../../../core/blocks/format.ts';
-import { unavailable } from '../../../core/errors.ts';
-import type { Disk } from '../../stores/disk.ts';
+import type { BlockTools } from '../../../../core/data/blocks/format.ts';
+import { unavailable } from '../../../../core/base/errors.ts';
+import type { Disk } from '../../../base/stores/disk/disk.ts';
 import { BlockCache } from '../blocks/block-cache.ts';
-import type { HistoryEngine } from '../history-engine.ts';
+import type { HistoryEngine } from './history-engine.ts';
 import { entriesOf, type PartChunk } from '../part-chunks.ts';
 import { freshRuns } from './fresh-runs.ts';
 import { mergeBlocks } from './merge-blocks.ts';

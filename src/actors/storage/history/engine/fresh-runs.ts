@@ -1,13 +1,13 @@
 // A sample may have the time of one in a file: a sender that gets no answer sends again, perhaps much later, and perhaps with another value.
 // Brokers drop the duplicates that they still have in memory. This file finds the others, so that no sample is in two rollups.
-import { type BlockFile, type Chunk, MARKS, SAMPLES } from '../../../core/blocks/format.ts';
-import { byFirstTime, type LoadedChunks, Unpacker } from '../../../core/blocks/unpacker.ts';
-import { type HostEntry, timesOf } from '../../../core/history/host-entries.ts';
-import { eachRun, firstAtLeast, type SeriesRun } from '../../../core/history/series-runs.ts';
-import type { HostId, Millis } from '../../../core/ids.ts';
-import { isMeasured } from '../../../core/series/sample-record.ts';
-import { filtered, NO_SAMPLES, type TimesAndValues } from '../../../core/series/sorted-samples.ts';
-import { finish } from '../../../core/work.ts';
+import { type BlockFile, type Chunk, MARKS, SAMPLES } from '../../../../core/data/blocks/format.ts';
+import { byFirstTime, type LoadedChunks, Unpacker } from '../../../../core/data/blocks/unpacker.ts';
+import { type HostEntry, timesOf } from '../../../../core/data/history/host-entries.ts';
+import { eachRun, firstAtLeast, type SeriesRun } from '../../../../core/data/history/series-runs.ts';
+import type { HostId, Millis } from '../../../../core/base/ids.ts';
+import { isMeasured } from '../../../../core/data/series/sample-record.ts';
+import { filtered, NO_SAMPLES, type TimesAndValues } from '../../../../core/data/series/sorted-samples.ts';
+import { finish } from '../../../../core/base/work.ts';
 import { EVERYTHING, strictRead } from '../blocks/all-series.ts';
 import type { BlockCache } from '../blocks/block-cache.ts';
 

@@ -1,12 +1,12 @@
 // The interface of the history's child process. It writes files, and knows nothing of shards and logs. Each call is a message; the arguments
 // and results are plain data. A call that finds a damaged file throws DATA_LOSS, with the path as its field. The contents of a new file are
 // synced to disk, but its directory is not.
-import type { WrittenFile } from '../../core/blocks/block-writer.ts';
-import type { BlockFile } from '../../core/blocks/format.ts';
-import type { Millis } from '../../core/ids.ts';
-import type { TimedBlock } from './blocks/shard-blocks.ts';
-import type { HistoryLevel } from './history-store.ts';
-import type { PartChunk } from './part-chunks.ts';
+import type { WrittenFile } from '../../../../core/data/blocks/block-writer.ts';
+import type { BlockFile } from '../../../../core/data/blocks/format.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import type { TimedBlock } from '../blocks/shard-blocks.ts';
+import type { HistoryLevel } from '../history-store.ts';
+import type { PartChunk } from '../part-chunks.ts';
 
 export interface WrittenPart {
   readonly raw: WrittenFile;

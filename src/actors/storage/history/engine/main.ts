@@ -3,13 +3,13 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
-import { describeError } from '../../../core/errors.ts';
-import type { Timer } from '../../../streams/clock.ts';
-import { createRealClock } from '../../../streams/real-clock.ts';
-import { createNodeDisk } from '../../stores/node-disk.ts';
-import { removeBusyDirectory } from '../../stores/remove-busy-directory.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import type { Timer } from '../../../../streams/time/clock.ts';
+import { createRealClock } from '../../../../streams/time/real-clock.ts';
+import { createNodeDisk } from '../../../base/stores/disk/node-disk.ts';
+import { removeBusyDirectory } from '../../../base/stores/disk/remove-busy-directory.ts';
 import { blockTools } from '../blocks/node-tools.ts';
-import { type EngineCall, errorToMessage } from '../engine-messages.ts';
+import { type EngineCall, errorToMessage } from './engine-messages.ts';
 import { createEngine } from './engine.ts';
 
 const THREADS = '/proc/self/task';

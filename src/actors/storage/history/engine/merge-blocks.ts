@@ -1,9 +1,9 @@
 // Merges blocks. Short chunks are unpacked and joined, and long ones are copied as they are, so a sample is packed again only once or twice.
 // Every piece is checked as it is read, so the new file cannot give damaged samples a valid checksum.
-import type { BlockWriter, WrittenFile } from '../../../core/blocks/block-writer.ts';
-import { type BlockFile, type Chunk, MARKS, ROLLUPS, SAMPLES } from '../../../core/blocks/format.ts';
-import { areInOrder, byFirstTime } from '../../../core/blocks/unpacker.ts';
-import { joinMinutes } from '../../../core/history/join-minutes.ts';
+import type { BlockWriter, WrittenFile } from '../../../../core/data/blocks/block-writer.ts';
+import { type BlockFile, type Chunk, MARKS, ROLLUPS, SAMPLES } from '../../../../core/data/blocks/format.ts';
+import { areInOrder, byFirstTime } from '../../../../core/data/blocks/unpacker.ts';
+import { joinMinutes } from '../../../../core/data/history/join-minutes.ts';
 import { allSeries, type WholeSeries } from '../blocks/all-series.ts';
 import { BlockCache } from '../blocks/block-cache.ts';
 import type { EnginePorts } from './engine.ts';

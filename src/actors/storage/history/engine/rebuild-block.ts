@@ -1,10 +1,10 @@
 // Rebuilds one of the two blocks of a part (write-part.ts). It had the samples that the other one lacks.
-import type { WrittenFile } from '../../../core/blocks/block-writer.ts';
-import { type BlockFile, MARKS, SAMPLES } from '../../../core/blocks/format.ts';
-import { rollUp } from '../../../core/history/rollup.ts';
-import { firstAtLeast } from '../../../core/history/series-runs.ts';
-import { filtered } from '../../../core/series/sorted-samples.ts';
-import { MINUTE_MS } from '../../../core/units.ts';
+import type { WrittenFile } from '../../../../core/data/blocks/block-writer.ts';
+import { type BlockFile, MARKS, SAMPLES } from '../../../../core/data/blocks/format.ts';
+import { rollUp } from '../../../../core/data/history/rollup.ts';
+import { firstAtLeast } from '../../../../core/data/history/series-runs.ts';
+import { filtered } from '../../../../core/data/series/sorted-samples.ts';
+import { MINUTE_MS } from '../../../../core/base/text/units.ts';
 import { allSeries } from '../blocks/all-series.ts';
 import { BlockCache } from '../blocks/block-cache.ts';
 import { type BlockPorts, writeBlock } from './write-block.ts';

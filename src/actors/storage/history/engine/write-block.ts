@@ -1,7 +1,7 @@
 // Writes a block to a new file.
-import { BlockWriter, type WrittenFile } from '../../../core/blocks/block-writer.ts';
-import type { BlockTools } from '../../../core/blocks/format.ts';
-import type { Disk } from '../../stores/disk.ts';
+import { BlockWriter, type WrittenFile } from '../../../../core/data/blocks/block-writer.ts';
+import type { BlockTools } from '../../../../core/data/blocks/format.ts';
+import type { Disk } from '../../../base/stores/disk/disk.ts';
 
 export interface BlockPorts {
   readonly disk: Disk;

@@ -3,11 +3,11 @@
 //                     raw        minute
 //   a dense series    samples    rollups, marks
 //   any other                    samples, marks      its rollups would take more room than its samples
-import type { WrittenFile } from '../../../core/blocks/block-writer.ts';
-import { MARKS, SAMPLES } from '../../../core/blocks/format.ts';
-import { compareTexts } from '../../../core/history/definitions.ts';
-import { rollUp } from '../../../core/history/rollup.ts';
-import { MINUTE_MS } from '../../../core/units.ts';
+import type { WrittenFile } from '../../../../core/data/blocks/block-writer.ts';
+import { MARKS, SAMPLES } from '../../../../core/data/blocks/format.ts';
+import { compareTexts } from '../../../../core/data/history/definitions.ts';
+import { rollUp } from '../../../../core/data/history/rollup.ts';
+import { MINUTE_MS } from '../../../../core/base/text/units.ts';
 import type { HistoryLevel } from '../history-store.ts';
 import type { EnginePorts } from './engine.ts';
 import type { FreshRun } from './fresh-runs.ts';

@@ -5,15 +5,15 @@
 //   there   | 1–9  | 10–22    | 23–36            |     all three are copied
 //
 // Invariant: nothing that can be read here is given up before intact copies of all its entries are on the disk.
-import { VedetteError } from '../../core/errors.ts';
-import { covers, entriesOf, type HistoryFile, overlaps, type Part } from '../../core/history/files.ts';
-import type { SizedFile } from '../../core/history/merge-plan.ts';
-import type { Crc32c } from '../../core/log/log-format.ts';
-import { finish, joinBytes } from '../../core/work.ts';
+import { VedetteError } from '../../../../core/base/errors.ts';
+import { covers, entriesOf, type HistoryFile, overlaps, type Part } from '../../../../core/data/history/files.ts';
+import type { SizedFile } from '../../../../core/data/history/merge-plan.ts';
+import type { Crc32c } from '../../../../core/data/raft-log/log-format.ts';
+import { finish, joinBytes } from '../../../../core/base/work.ts';
 import type { AllFiles } from './all-files.ts';
-import type { HistoryStorePorts } from './create-history-store.ts';
+import type { HistoryStorePorts } from '../create-history-store.ts';
 import type { HistoryFolder } from './history-folder.ts';
-import type { HistoryStore, OfferedFiles } from './history-store.ts';
+import type { HistoryStore, OfferedFiles } from '../history-store.ts';
 
 const refusal = (message: string): VedetteError => new VedetteError('DATA_LOSS', message);
 

@@ -1,9 +1,9 @@
 // The history files of all shards of a broker, and the reads of them that are in progress.
-import { cached } from '../../core/cached.ts';
-import { VedetteError } from '../../core/errors.ts';
-import type { ShardId } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { createActiveReads } from '../shard/active-reads.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import { VedetteError } from '../../../../core/base/errors.ts';
+import type { ShardId } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { createActiveReads } from '../../../cluster/shard/active-reads.ts';
 import type { HistoryFolder } from './history-folder.ts';
 import { levelRoots } from './level-directories.ts';
 import { ShardFiles, type ShardFilesPorts } from './shard-files.ts';

@@ -1,10 +1,10 @@
 // Remembers when the size limit has last removed files before their time, so that a restart does not end the alert.
 //
 // The note is the name of an empty file, `removed-early.TIME.LIMIT`, because renaming also works on a full disk.
-import type { Retention } from '../../core/history/retention.ts';
-import type { Millis } from '../../core/ids.ts';
-import { DAY_MS, sizeText } from '../../core/units.ts';
-import type { Disk } from '../stores/disk.ts';
+import type { Retention } from '../../../../core/data/history/retention.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { DAY_MS, sizeText } from '../../../../core/base/text/units.ts';
+import type { Disk } from '../../../base/stores/disk/disk.ts';
 
 const NAME = /^removed-early\.(\d+)\.(\d+)$/;
 

@@ -1,10 +1,10 @@
 // Removes the files that retention no longer keeps.
-import { type HistoryFile, historyFile, type Part } from '../../core/history/files.ts';
-import { expiredFiles, type Retention, withExpiryTimes } from '../../core/history/retention.ts';
-import type { Millis } from '../../core/ids.ts';
-import { isImpossible } from '../../core/trusted-time.ts';
+import { type HistoryFile, historyFile, type Part } from '../../../../core/data/history/files.ts';
+import { expiredFiles, type Retention, withExpiryTimes } from '../../../../core/data/history/retention.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { isImpossible } from '../../../../core/base/trusted-time.ts';
 import type { HistoryFolder, StoredFile } from './history-folder.ts';
-import { HISTORY_LEVELS as LEVELS } from './history-store.ts';
+import { HISTORY_LEVELS as LEVELS } from '../history-store.ts';
 import type { ShardFiles } from './shard-files.ts';
 
 /** Copies do not count here: they give way by themselves. Returns true if the size limit has removed a file before its time. */

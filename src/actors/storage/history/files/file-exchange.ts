@@ -2,18 +2,18 @@
 //
 // Invariant: if a file that this broker lacks is damaged at another broker, or arrives with the wrong checksum, it is marked as missing
 // here, so answers report the gap. Its intact pieces are kept.
-import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
-import { covers, type HistoryFile, parseHistoryFile } from '../../core/history/files.ts';
-import type { BrokerId, LogIndex, ShardId } from '../../core/ids.ts';
-import { vedette } from '../../core/proto.ts';
-import type { MonitorClient } from '../api/monitor-client.ts';
+import { describeError, unavailable, VedetteError } from '../../../../core/base/errors.ts';
+import { covers, type HistoryFile, parseHistoryFile } from '../../../../core/data/history/files.ts';
+import type { BrokerId, LogIndex, ShardId } from '../../../../core/base/ids.ts';
+import { vedette } from '../../../../core/data/proto/proto.ts';
+import type { MonitorClient } from '../../../base/api/monitor-client.ts';
 import {
   HISTORY_LEVELS,
   type HistoryLevel,
   type HistoryStore,
   type MissingFiles,
   type OfferedFiles,
-} from './history-store.ts';
+} from '../history-store.ts';
 
 const { HistoryRequest, HistoryResponse } = vedette.v1;
 const WARNINGS_KEPT = 1_000;

@@ -3,10 +3,10 @@
 //
 // Invariant: the list may be older than the folders, because it is written after them, and older versions do not write it at all. So a listed
 // file is lost only if no other file has its entries, and retention has not removed it.
-import { describeError, VedetteError } from '../../core/errors.ts';
-import type { LogIndex } from '../../core/ids.ts';
-import { isObject } from '../../core/is-object.ts';
-import type { Disk } from '../stores/disk.ts';
+import { describeError, VedetteError } from '../../../../core/base/errors.ts';
+import type { LogIndex } from '../../../../core/base/ids.ts';
+import { isObject } from '../../../../core/base/is-object.ts';
+import type { Disk } from '../../../base/stores/disk/disk.ts';
 
 export interface FileList {
   /** The names in each folder, with those of markers (missing-files.ts). */

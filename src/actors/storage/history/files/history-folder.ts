@@ -5,8 +5,8 @@
 // Invariants
 //   1. No log entry is in two files that queries read. These are the files of the list, and the remains of damaged blocks.
 //   2. Files never change. A removed file leaves the list at once, and is deleted from disk when no query reads it any more.
-import type { BlockFile } from '../../core/blocks/format.ts';
-import { VedetteError } from '../../core/errors.ts';
+import type { BlockFile } from '../../../../core/data/blocks/format.ts';
+import { VedetteError } from '../../../../core/base/errors.ts';
 import {
   copiesAmong,
   covers,
@@ -17,11 +17,11 @@ import {
   type Part,
   parseHistoryFile,
   sortFiles,
-} from '../../core/history/files.ts';
-import { gapBetween, gapsIn } from '../../core/history/gaps.ts';
-import type { SizedFile } from '../../core/history/merge-plan.ts';
-import type { LogIndex, Millis } from '../../core/ids.ts';
-import type { Disk } from '../stores/disk.ts';
+} from '../../../../core/data/history/files.ts';
+import { gapBetween, gapsIn } from '../../../../core/data/history/gaps.ts';
+import type { SizedFile } from '../../../../core/data/history/merge-plan.ts';
+import type { LogIndex, Millis } from '../../../../core/base/ids.ts';
+import type { Disk } from '../../../base/stores/disk/disk.ts';
 import { draftName, isSidecar, type LevelDirectories } from './level-directories.ts';
 import { markedIn, MissingFileMarkers } from './missing-files.ts';
 

@@ -5,10 +5,10 @@
 //   history/blocks/raw/shard-7/NAME.block
 //
 // A marker or a draft is in the directory of its file.
-import type { FileFormat, Part } from '../../core/history/files.ts';
-import type { ShardId } from '../../core/ids.ts';
-import type { Disk } from '../stores/disk.ts';
-import type { HistoryLevel } from './history-store.ts';
+import type { FileFormat, Part } from '../../../../core/data/history/files.ts';
+import type { ShardId } from '../../../../core/base/ids.ts';
+import type { Disk } from '../../../base/stores/disk/disk.ts';
+import type { HistoryLevel } from '../history-store.ts';
 
 /** While the format `blocks` was off, releases 0.4.0 and 0.5.0 kept a block beside each Parquet file. It has nothing that the file lacks. */
 export const isSidecar = (name: string): boolean => name.endsWith('.parquet.block');

@@ -7,11 +7,11 @@ import {
   parseHistoryFile,
   sortFiles,
   splitIn,
-} from '../../core/history/files.ts';
-import type { ShardId } from '../../core/ids.ts';
-import type { Disk } from '../stores/disk.ts';
+} from '../../../../core/data/history/files.ts';
+import type { ShardId } from '../../../../core/base/ids.ts';
+import type { Disk } from '../../../base/stores/disk/disk.ts';
 import { FileListStore } from './file-list.ts';
-import { HISTORY_LEVELS as LEVELS, type HistoryLevel } from './history-store.ts';
+import { HISTORY_LEVELS as LEVELS, type HistoryLevel } from '../history-store.ts';
 import { LevelDirectories, levelRoots } from './level-directories.ts';
 import { markedIn } from './missing-files.ts';
 import { historyDirectories } from './shard-files.ts';

@@ -1,18 +1,18 @@
-// Merges the small files of a shard (core/history/merge-plan.ts).
+// Merges the small files of a shard (core/data/history/merge-plan.ts).
 //
 // The two blocks of a part are merged with the same neighbours, so that they go on having the same entries, and one Parquet file can stand
 // for both.
 //
 // Parquet files and converted blocks are not merged. An earlier release has merged them already, and replicas convert at different
 // speeds. If they merged different neighbours, brokers of older releases could not repair their files from them.
-import { entriesOf, overlaps } from '../../core/history/files.ts';
-import { mergedTimes, planMerge, sizedFile } from '../../core/history/merge-plan.ts';
-import type { Millis } from '../../core/ids.ts';
-import { DAY_MS } from '../../core/units.ts';
+import { entriesOf, overlaps } from '../../../../core/data/history/files.ts';
+import { mergedTimes, planMerge, sizedFile } from '../../../../core/data/history/merge-plan.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { DAY_MS } from '../../../../core/base/text/units.ts';
 import type { AllFiles } from './all-files.ts';
-import type { HistoryStorePorts } from './create-history-store.ts';
+import type { HistoryStorePorts } from '../create-history-store.ts';
 import type { HistoryFolder, StoredFile } from './history-folder.ts';
-import { HISTORY_LEVELS as LEVELS, type HistoryLevel } from './history-store.ts';
+import { HISTORY_LEVELS as LEVELS, type HistoryLevel } from '../history-store.ts';
 import type { ShardFiles } from './shard-files.ts';
 
 /** The longest time that one merged file may cover. It is also at most a quarter of the retention. */

@@ -1,14 +1,14 @@
 // Repairs damaged and lost files without another broker: reads them again, or rebuilds them from their copies in Parquet.
-import { VedetteError } from '../../core/errors.ts';
-import { type HistoryFile, overlaps, type Part } from '../../core/history/files.ts';
-import { sizedFile } from '../../core/history/merge-plan.ts';
-import { limits } from '../../core/limits.ts';
+import { VedetteError } from '../../../../core/base/errors.ts';
+import { type HistoryFile, overlaps, type Part } from '../../../../core/data/history/files.ts';
+import { sizedFile } from '../../../../core/data/history/merge-plan.ts';
+import { limits } from '../../../../core/base/limits.ts';
 import type { AllFiles } from './all-files.ts';
-import { BlockCache } from './blocks/block-cache.ts';
-import { BlockRead } from './blocks/block-read.ts';
-import type { HistoryStorePorts } from './create-history-store.ts';
+import { BlockCache } from '../blocks/block-cache.ts';
+import { BlockRead } from '../blocks/block-read.ts';
+import type { HistoryStorePorts } from '../create-history-store.ts';
 import type { HistoryFolder, StoredFile } from './history-folder.ts';
-import { HISTORY_LEVELS as LEVELS, type HistoryLevel } from './history-store.ts';
+import { HISTORY_LEVELS as LEVELS, type HistoryLevel } from '../history-store.ts';
 import { checkWhole } from './scrubber.ts';
 import type { ShardFiles } from './shard-files.ts';
 

@@ -1,9 +1,9 @@
 // Reads all history files again and again, so that a damaged one is found while other replicas still have its rows.
-import { describeError, VedetteError } from '../../core/errors.ts';
-import type { SizedFile } from '../../core/history/merge-plan.ts';
-import { limits } from '../../core/limits.ts';
-import type { Crc32c } from '../../core/log/log-format.ts';
-import type { Disk } from '../stores/disk.ts';
+import { describeError, VedetteError } from '../../../../core/base/errors.ts';
+import type { SizedFile } from '../../../../core/data/history/merge-plan.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import type { Crc32c } from '../../../../core/data/raft-log/log-format.ts';
+import type { Disk } from '../../../base/stores/disk/disk.ts';
 
 const { copyBytes } = limits.history;
 

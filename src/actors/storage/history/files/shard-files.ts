@@ -1,15 +1,15 @@
 // The history files of one shard: a folder for each level, and the list of both (file-list.ts). Finds out which are lost:
 //
 //   the list names it · the other folder has its entries · it is between two files   ─▶ a marker (missing-files.ts)
-import { type HistoryFile, overlaps, type Part, splitIn } from '../../core/history/files.ts';
-import { rangeText, timesOfFiles } from '../../core/history/gaps.ts';
-import type { LogIndex, Millis, ShardId } from '../../core/ids.ts';
-import type { Crc32c } from '../../core/log/log-format.ts';
-import { MINUTE_MS } from '../../core/units.ts';
-import type { Disk } from '../stores/disk.ts';
+import { type HistoryFile, overlaps, type Part, splitIn } from '../../../../core/data/history/files.ts';
+import { rangeText, timesOfFiles } from '../../../../core/data/history/gaps.ts';
+import type { LogIndex, Millis, ShardId } from '../../../../core/base/ids.ts';
+import type { Crc32c } from '../../../../core/data/raft-log/log-format.ts';
+import { MINUTE_MS } from '../../../../core/base/text/units.ts';
+import type { Disk } from '../../../base/stores/disk/disk.ts';
 import { FileListStore } from './file-list.ts';
 import { HistoryFolder, type StoredFile } from './history-folder.ts';
-import { HISTORY_LEVELS as LEVELS, type HistoryLevel, type PartCopy, type ShardProgress } from './history-store.ts';
+import { HISTORY_LEVELS as LEVELS, type HistoryLevel, type PartCopy, type ShardProgress } from '../history-store.ts';
 import { LevelDirectories } from './level-directories.ts';
 
 export interface ShardFilesPorts {

@@ -4,9 +4,9 @@
 //   a chunk   page × PAGE_ROWS_MAX + its row in the page
 //
 // Invariant: memory holds the directories, and a limited cache of pages and unpacked chunks.
-import { minuteOf } from '../../../core/history/detail.ts';
-import { labelsIn, type Page, type PagePlace, parsePage } from '../../../core/blocks/block-index.ts';
-import { Malformed } from '../../../core/blocks/bytes.ts';
+import { minuteOf } from '../../../../core/data/history/detail.ts';
+import { labelsIn, type Page, type PagePlace, parsePage } from '../../../../core/data/blocks/block-index.ts';
+import { Malformed } from '../../../../core/data/blocks/bytes.ts';
 import {
   type BlockFile,
   checkPiece,
@@ -20,16 +20,16 @@ import {
   ROLLUPS,
   SAMPLES,
   type Timeline,
-} from '../../../core/blocks/format.ts';
-import { ROLLUP_COLUMNS, type Rollups } from '../../../core/blocks/rollup-chunk.ts';
-import { type LoadedChunks, Unpacker } from '../../../core/blocks/unpacker.ts';
-import { cached } from '../../../core/cached.ts';
-import { rollUp } from '../../../core/history/rollup.ts';
-import { firstAtLeast, joined } from '../../../core/history/series-runs.ts';
-import { limits } from '../../../core/limits.ts';
-import type { TimesAndValues } from '../../../core/series/sorted-samples.ts';
-import { MINUTE_MS } from '../../../core/units.ts';
-import { finish } from '../../../core/work.ts';
+} from '../../../../core/data/blocks/format.ts';
+import { ROLLUP_COLUMNS, type Rollups } from '../../../../core/data/blocks/rollup-chunk.ts';
+import { type LoadedChunks, Unpacker } from '../../../../core/data/blocks/unpacker.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import { rollUp } from '../../../../core/data/history/rollup.ts';
+import { firstAtLeast, joined } from '../../../../core/data/history/series-runs.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import type { TimesAndValues } from '../../../../core/data/series/sorted-samples.ts';
+import { MINUTE_MS } from '../../../../core/base/text/units.ts';
+import { finish } from '../../../../core/base/work.ts';
 import type { OpenBlock } from '../blocks/block-cache.ts';
 import { Kept } from '../blocks/kept.ts';
 import type { BlockPorts } from '../engine/write-block.ts';

@@ -5,13 +5,13 @@
 // DuckDB applies a condition at the first of these steps that has its column, and calls no function whose column is not used. So a query
 // reads only the pages of its metrics and hosts, and unpacks only the chunks of its labels.
 import { DOUBLE, type DuckDBConnection, DuckDBScalarFunction, type DuckDBVector, VARCHAR } from '@duckdb/node-api';
-import { COLUMN_MAX } from '../../../core/blocks/column.ts';
-import type { BlockFile } from '../../../core/blocks/format.ts';
-import { ROLLUP_COLUMNS, type RollupField } from '../../../core/blocks/rollup-chunk.ts';
-import type { StoredMetric } from '../../../core/blocks/stored-definitions.ts';
-import { cached } from '../../../core/cached.ts';
-import { describeError } from '../../../core/errors.ts';
-import { MINUTE_MS } from '../../../core/units.ts';
+import { COLUMN_MAX } from '../../../../core/data/blocks/column.ts';
+import type { BlockFile } from '../../../../core/data/blocks/format.ts';
+import { ROLLUP_COLUMNS, type RollupField } from '../../../../core/data/blocks/rollup-chunk.ts';
+import type { StoredMetric } from '../../../../core/data/blocks/stored-definitions.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import { describeError } from '../../../../core/base/errors.ts';
+import { MINUTE_MS } from '../../../../core/base/text/units.ts';
 import { strictRead } from '../blocks/all-series.ts';
 import { BlockCache, type OpenBlock } from '../blocks/block-cache.ts';
 import type { BlockPorts } from '../engine/write-block.ts';

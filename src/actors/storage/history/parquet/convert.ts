@@ -1,12 +1,12 @@
 // Writes a block with the contents of a Parquet file, reads it again, and compares the two. Equal files give equal blocks.
 import type { DuckDBConnection } from '@duckdb/node-api';
-import type { BlockWriter, WrittenFile } from '../../../core/blocks/block-writer.ts';
-import { type ChunkKind, MARKS, ROLLUPS, SAMPLES } from '../../../core/blocks/format.ts';
-import { ROLLUP_COLUMNS, type Rollups } from '../../../core/blocks/rollup-chunk.ts';
-import { cached } from '../../../core/cached.ts';
-import { describeError, VedetteError } from '../../../core/errors.ts';
-import { compareTexts } from '../../../core/history/definitions.ts';
-import { ascending, joinRuns } from '../../../core/history/series-runs.ts';
+import type { BlockWriter, WrittenFile } from '../../../../core/data/blocks/block-writer.ts';
+import { type ChunkKind, MARKS, ROLLUPS, SAMPLES } from '../../../../core/data/blocks/format.ts';
+import { ROLLUP_COLUMNS, type Rollups } from '../../../../core/data/blocks/rollup-chunk.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import { describeError, VedetteError } from '../../../../core/base/errors.ts';
+import { compareTexts } from '../../../../core/data/history/definitions.ts';
+import { ascending, joinRuns } from '../../../../core/data/history/series-runs.ts';
 import { allSeries } from '../blocks/all-series.ts';
 import { BlockCache } from '../blocks/block-cache.ts';
 import { type BlockPorts, writeBlock } from '../engine/write-block.ts';

@@ -1,9 +1,9 @@
 // Writes a Parquet file with the contents of blocks. It has the columns, the order and the marks of the files of release 0.3.0.
 import type { DuckDBConnection } from '@duckdb/node-api';
-import type { WrittenFile } from '../../../core/blocks/block-writer.ts';
-import type { BlockFile } from '../../../core/blocks/format.ts';
-import { compareTexts } from '../../../core/history/definitions.ts';
-import type { SeriesRun } from '../../../core/history/series-runs.ts';
+import type { WrittenFile } from '../../../../core/data/blocks/block-writer.ts';
+import type { BlockFile } from '../../../../core/data/blocks/format.ts';
+import { compareTexts } from '../../../../core/data/history/definitions.ts';
+import type { SeriesRun } from '../../../../core/data/history/series-runs.ts';
 import { allSeries, type SeriesOrder } from '../blocks/all-series.ts';
 import { BlockCache } from '../blocks/block-cache.ts';
 import type { BlockPorts } from '../engine/write-block.ts';

@@ -9,7 +9,7 @@ import {
   type DuckDBVector,
   ResultReturnType,
 } from '@duckdb/node-api';
-import { assert } from '../../../core/assert.ts';
+import { assert } from '../../../../core/base/assert.ts';
 
 /** Rows in one chunk: DuckDB's vector size. */
 export const CHUNK_ROWS = 2048;

@@ -4,8 +4,8 @@
 //   1. No log entry is in two files of a folder, except between the rename of a new file and the removal of those that it replaces.
 //   2. A file is replaced only by one that has all its rows. So the folder keeps what has expired at the broker.
 import { copyFileSync, rmSync } from 'node:fs';
-import { VedetteError } from '../../../core/errors.ts';
-import { type PlannedCopy, planCopies } from '../../../core/history/copy-plan.ts';
+import { VedetteError } from '../../../../core/base/errors.ts';
+import { type PlannedCopy, planCopies } from '../../../../core/data/history/copy-plan.ts';
 import {
   covers,
   type HistoryFile,
@@ -14,12 +14,12 @@ import {
   type Part,
   parseHistoryFile,
   sortFiles,
-} from '../../../core/history/files.ts';
-import { mergedTimes } from '../../../core/history/merge-plan.ts';
-import type { WrittenFile } from '../../../core/blocks/block-writer.ts';
-import type { Disk } from '../../stores/disk.ts';
+} from '../../../../core/data/history/files.ts';
+import { mergedTimes } from '../../../../core/data/history/merge-plan.ts';
+import type { WrittenFile } from '../../../../core/data/blocks/block-writer.ts';
+import type { Disk } from '../../../base/stores/disk/disk.ts';
 import { HISTORY_LEVELS as LEVELS, type HistoryLevel } from '../history-store.ts';
-import { type ListedFile, type ListedShard, withSize } from '../listed-files.ts';
+import { type ListedFile, type ListedShard, withSize } from '../files/listed-files.ts';
 import { checkFile } from './check-files.ts';
 import type { ExportEngine } from './parquet-engine.ts';
 import { synced } from './write-files.ts';

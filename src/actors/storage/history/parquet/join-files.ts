@@ -1,7 +1,7 @@
 // Joins files into one, and keeps their sort order: by metric, labels and host, then by time.
 import type { DuckDBConnection } from '@duckdb/node-api';
-import type { WrittenFile } from '../../../core/blocks/block-writer.ts';
-import { joinRuns } from '../../../core/history/series-runs.ts';
+import type { WrittenFile } from '../../../../core/data/blocks/block-writer.ts';
+import { joinRuns } from '../../../../core/data/history/series-runs.ts';
 import { KEYS } from './load.ts';
 import { marksIn, packMarks, unpackMarks } from './marks.ts';
 import { filesOf } from './database.ts';

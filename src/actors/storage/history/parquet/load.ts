@@ -3,9 +3,9 @@
 //   NAME_runs   | metric, labels, unit, kind, host, decimals, rows |──▶ repeated `rows` times ──┐
 //   NAME_rows   | time, value |, or | time, count, sum, … | ─────────────────────────────────────┴─▶ side by side: the view NAME
 import { BIGINT, type DuckDBAppender, type DuckDBConnection, DOUBLE, TIMESTAMP_MS } from '@duckdb/node-api';
-import { decimalsOf } from '../../../core/decimals.ts';
-import type { Rollup } from '../../../core/history/rollup.ts';
-import type { SeriesRun } from '../../../core/history/series-runs.ts';
+import { decimalsOf } from '../../../../core/base/text/decimals.ts';
+import type { Rollup } from '../../../../core/data/history/rollup.ts';
+import type { SeriesRun } from '../../../../core/data/history/series-runs.ts';
 import type { HistoryLevel } from '../history-store.ts';
 import { storable, TableWriter } from './database.ts';
 import { decimalsOfRollups } from './short-values.ts';

@@ -10,10 +10,10 @@
 import { basename } from 'node:path';
 import { deflateSync, inflateSync } from 'node:zlib';
 import type { DuckDBConnection } from '@duckdb/node-api';
-import { cached } from '../../../core/cached.ts';
-import { definitionOf } from '../../../core/history/definitions.ts';
-import type { SeriesRun } from '../../../core/history/series-runs.ts';
-import type { HostId } from '../../../core/ids.ts';
+import { cached } from '../../../../core/base/cached.ts';
+import { definitionOf } from '../../../../core/data/history/definitions.ts';
+import type { SeriesRun } from '../../../../core/data/history/series-runs.ts';
+import type { HostId } from '../../../../core/base/ids.ts';
 import { ask, pathAsGlob, quoted } from './database.ts';
 
 const KEY = 'vedette.marks.1';

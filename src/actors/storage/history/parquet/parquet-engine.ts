@@ -1,9 +1,9 @@
 // All that the history does with Parquet. It needs DuckDB.
 import { mkdirSync, rmSync } from 'node:fs';
 import type { DuckDBConnection } from '@duckdb/node-api';
-import type { WrittenFile } from '../../../core/blocks/block-writer.ts';
-import { limits } from '../../../core/limits.ts';
-import { createNodeDisk } from '../../stores/node-disk.ts';
+import type { WrittenFile } from '../../../../core/data/blocks/block-writer.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { createNodeDisk } from '../../../base/stores/disk/node-disk.ts';
 import { blockTools } from '../blocks/node-tools.ts';
 import type { ParquetEngine } from '../engine/engine.ts';
 import { checkFile } from './check-files.ts';

@@ -1,9 +1,9 @@
 // Reads a Parquet file as a stream of series. The texts of a series are read once, and its numbers as whole columns.
 import type { DuckDBConnection } from '@duckdb/node-api';
-import { assert } from '../../../core/assert.ts';
-import { definitionOf } from '../../../core/history/definitions.ts';
-import type { RunDefinition } from '../../../core/history/series-runs.ts';
-import type { HostId } from '../../../core/ids.ts';
+import { assert } from '../../../../core/base/assert.ts';
+import { definitionOf } from '../../../../core/data/history/definitions.ts';
+import type { RunDefinition } from '../../../../core/data/history/series-runs.ts';
+import type { HostId } from '../../../../core/base/ids.ts';
 import type { HistoryLevel } from '../history-store.ts';
 import { ask, askInChunks, filesOf } from './database.ts';
 import { KEYS } from './load.ts';

@@ -1,9 +1,9 @@
 // The rows of the table of minutes for a series in blocks.
-import { ROLLUP_COLUMNS, type Rollups } from '../../../core/blocks/rollup-chunk.ts';
-import { type Rollup, rollUp } from '../../../core/history/rollup.ts';
-import { joined } from '../../../core/history/series-runs.ts';
-import type { TimesAndValues } from '../../../core/series/sorted-samples.ts';
-import { MINUTE_MS } from '../../../core/units.ts';
+import { ROLLUP_COLUMNS, type Rollups } from '../../../../core/data/blocks/rollup-chunk.ts';
+import { type Rollup, rollUp } from '../../../../core/data/history/rollup.ts';
+import { joined } from '../../../../core/data/history/series-runs.ts';
+import type { TimesAndValues } from '../../../../core/data/series/sorted-samples.ts';
+import { MINUTE_MS } from '../../../../core/base/text/units.ts';
 
 /** Sorts the rows by the first column. Equal ones keep their order. */
 export function byFirstTimes(columns: readonly Float64Array[]): readonly Float64Array[] {

@@ -4,9 +4,9 @@
 //
 // The column `decimals` has the number of decimals, here 4. It is null if the values are stored as they are. Files of earlier versions do
 // not have this column.
-import type { Rollups } from '../../../core/blocks/rollup-chunk.ts';
-import { type Decimals, decimalsOf } from '../../../core/decimals.ts';
-import { joined } from '../../../core/history/series-runs.ts';
+import type { Rollups } from '../../../../core/data/blocks/rollup-chunk.ts';
+import { type Decimals, decimalsOf } from '../../../../core/base/text/decimals.ts';
+import { joined } from '../../../../core/data/history/series-runs.ts';
 import { filesOf } from './database.ts';
 
 /** The columns that have as many decimals as the samples. */

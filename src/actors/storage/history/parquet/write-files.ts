@@ -2,8 +2,8 @@
 import { closeSync, fsyncSync, openSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { DuckDBConnection } from '@duckdb/node-api';
-import type { WrittenFile } from '../../../core/blocks/block-writer.ts';
-import { limits } from '../../../core/limits.ts';
+import type { WrittenFile } from '../../../../core/data/blocks/block-writer.ts';
+import { limits } from '../../../../core/base/limits.ts';
 import { checksumOf } from './check-files.ts';
 import { ask, CHUNK_ROWS, quoted } from './database.ts';
 import { marksMetadata, type PackedMarks } from './marks.ts';

@@ -1,15 +1,15 @@
 // Reads the place of a bucket, its key and the passphrase. They come from the environment or from files, never from the command line or a
 // cloud's metadata service.
-import { proxyFor } from '../../../actors/transports/notifications/proxy.ts';
-import { type Bucket, type BucketAccess, openBucket } from '../../../actors/transports/s3/bucket.ts';
-import { invalidArgument } from '../../../core/errors.ts';
-import { parseUrl } from '../../../core/url.ts';
-import { createRandom } from '../../../streams/random.ts';
-import { createRealClock } from '../../../streams/real-clock.ts';
-import type { Flags, Values } from '../../common/flags.ts';
-import { clearLine } from '../../common/in-place.ts';
-import { hint, randomName } from '../../common/process.ts';
-import { readTextFile } from '../../common/read-file.ts';
+import { proxyFor } from '../../../../actors/transports/notifications/proxy.ts';
+import { type Bucket, type BucketAccess, openBucket } from '../../../../actors/transports/s3/bucket.ts';
+import { invalidArgument } from '../../../../core/base/errors.ts';
+import { parseUrl } from '../../../../core/base/net/url.ts';
+import { createRandom } from '../../../../streams/random.ts';
+import { createRealClock } from '../../../../streams/time/real-clock.ts';
+import type { Flags, Values } from '../../../common/flags.ts';
+import { clearLine } from '../../../common/print/in-place.ts';
+import { hint, randomName } from '../../../common/process/process.ts';
+import { readTextFile } from '../../../common/files/read-file.ts';
 
 export const bucketFlags: Flags = {
   'passphrase-file': { value: 'FILE', help: 'for s3://: the passphrase with which the backups are encrypted' },

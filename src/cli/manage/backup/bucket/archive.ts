@@ -10,12 +10,12 @@
 //   2. Pieces and lists are encrypted (cipher.ts).
 //   3. Objects with other names are not ours, and are never touched.
 import { z } from 'zod';
-import type { Identity } from '../../../actors/stores/identity.ts';
-import type { Bucket } from '../../../actors/transports/s3/bucket.ts';
-import { VedetteError } from '../../../core/errors.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { forEachConcurrently } from '../../../streams/concurrency.ts';
+import type { Identity } from '../../../../actors/base/stores/identity.ts';
+import type { Bucket } from '../../../../actors/transports/s3/bucket.ts';
+import { VedetteError } from '../../../../core/base/errors.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { forEachConcurrently } from '../../../../streams/concurrency.ts';
 import { type Manifest, parseManifest } from '../manifest.ts';
 import { type Cipher, createCipher } from './cipher.ts';
 

@@ -5,7 +5,7 @@
 // The tag also covers the object's key, so one object cannot take the place of another.
 import { createCipheriv, createDecipheriv, createHmac, randomBytes, scryptSync } from 'node:crypto';
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
-import { limits } from '../../../core/limits.ts';
+import { limits } from '../../../../core/base/limits.ts';
 
 export interface Cipher {
   /** Equal contents get equal names. Without the passphrase, a name says nothing about them. */

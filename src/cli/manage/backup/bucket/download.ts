@@ -1,6 +1,6 @@
 // Chooses the backups in a bucket that a restore uses, and reads their files.
 import { writeFile } from 'node:fs/promises';
-import { limits } from '../../../core/limits.ts';
+import { limits } from '../../../../core/base/limits.ts';
 import type { Backup } from '../manifest.ts';
 import { type Archive, listKey, type ListName, pieceKey, readList, readObject } from './archive.ts';
 

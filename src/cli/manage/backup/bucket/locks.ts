@@ -7,13 +7,13 @@
 //   1. Each writes before it lists, so of two at least one sees the other.
 //   2. A lock that is not renewed ends, by the clock of the store. Its holder gives up after half of that time.
 //   3. Within a scope, a broker runs one backup at a time (staging.ts). So earlier locks of that scope are those of a dead process.
-import type { ListedObject } from '../../../actors/transports/s3/answers.ts';
-import type { Bucket } from '../../../actors/transports/s3/bucket.ts';
-import { VedetteError } from '../../../core/errors.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import type { Clock } from '../../../streams/clock.ts';
-import { repeat } from '../../../streams/repeat.ts';
+import type { ListedObject } from '../../../../actors/transports/s3/answers.ts';
+import type { Bucket } from '../../../../actors/transports/s3/bucket.ts';
+import { VedetteError } from '../../../../core/base/errors.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import type { Clock } from '../../../../streams/time/clock.ts';
+import { repeat } from '../../../../streams/time/repeat.ts';
 import type { Owner } from './archive.ts';
 
 export interface Lock {

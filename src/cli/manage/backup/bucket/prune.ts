@@ -1,6 +1,6 @@
 // Removes a broker's old backups from a bucket, and then the pieces that no backup of any broker needs.
-import { VedetteError } from '../../../core/errors.ts';
-import { limits } from '../../../core/limits.ts';
+import { VedetteError } from '../../../../core/base/errors.ts';
+import { limits } from '../../../../core/base/limits.ts';
 import {
   type Archive,
   listKey,

@@ -4,8 +4,8 @@ import { createHash } from 'node:crypto';
 import { existsSync, lstatSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { takeLock } from '../../../actors/stores/node-lock.ts';
-import { VedetteError } from '../../../core/errors.ts';
+import { takeLock } from '../../../../actors/base/stores/disk/node-lock.ts';
+import { VedetteError } from '../../../../core/base/errors.ts';
 import type { Owner } from './archive.ts';
 
 /** /tmp is often in memory. */

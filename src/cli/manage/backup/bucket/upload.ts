@@ -2,12 +2,12 @@
 import { createHash } from 'node:crypto';
 import { readSync } from 'node:fs';
 import { basename } from 'node:path';
-import { crc32c } from '../../../actors/stores/native-functions.ts';
-import { describeError, VedetteError } from '../../../core/errors.ts';
-import { parseHistoryFile } from '../../../core/history/files.ts';
-import type { Millis } from '../../../core/ids.ts';
-import { limits } from '../../../core/limits.ts';
-import { sizeText } from '../../../core/units.ts';
+import { crc32c } from '../../../../actors/base/stores/native-functions.ts';
+import { describeError, VedetteError } from '../../../../core/base/errors.ts';
+import { parseHistoryFile } from '../../../../core/data/history/files.ts';
+import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
+import { sizeText } from '../../../../core/base/text/units.ts';
 import { isHistoryFile, isLog, type OpenFile } from '../data-files.ts';
 import { type About, bytesOf, type Manifest, manifestOf, type SavedFile, timeText } from '../manifest.ts';
 import {

@@ -1,5 +1,5 @@
 // Guesses from the last hour of a metric whether it is meant to come and go. No protocol says so.
-import type { Track } from '../coverage.ts';
+import type { Track } from '../../judge/coverage.ts';
 import type { Need } from './needs.ts';
 
 /** `later`: its sources had reported without it. `unknown`: it is older than the time that was looked at. */

@@ -1,14 +1,14 @@
 // Finds the metrics without which a rule can never fire.
-import { hostMetrics } from '../../host-metrics.ts';
-import { limits } from '../../limits.ts';
-import { isGlob, parseSelector, splitSelectors } from '../../names.ts';
-import { fromPromqlLabels } from '../../prometheus/series.ts';
-import { OPERATORS } from '../../promql/binary.ts';
-import type { RecordingRule } from '../../promql/recording-rule.ts';
-import type { Binary, Call, Expr, Matcher, Selector } from '../../promql/syntax.ts';
-import { COMPARISONS, withoutParens } from '../../promql/syntax.ts';
+import { hostMetrics } from '../../../data/model/host-metrics.ts';
+import { limits } from '../../../base/limits.ts';
+import { isGlob, parseSelector, splitSelectors } from '../../../data/model/names.ts';
+import { fromPromqlLabels } from '../../../data/prometheus/series.ts';
+import { OPERATORS } from '../../../data/promql/binary.ts';
+import type { RecordingRule } from '../recording-rule.ts';
+import type { Binary, Call, Expr, Matcher, Selector } from '../../../data/promql/syntax.ts';
+import { COMPARISONS, withoutParens } from '../../../data/promql/syntax.ts';
 import { isBuiltInMetric } from '../built-in.ts';
-import { levelOf } from '../level.ts';
+import { levelOf } from '../../judge/level.ts';
 import { exactValue, exprOf } from '../parsed-query.ts';
 import type { Rule } from '../rule.ts';
 

@@ -1,5 +1,5 @@
 // The built-in rules about containers. The agent tells a crash from a deliberate stop, and gives a container one problem at a time
-// (core/containers/problem.ts).
+// (core/host/containers/problem.ts).
 import { type Entries, hasProblem, MEMORY_FULL } from './entry.ts';
 
 const CONTAINER = 'Container {labels.container.name} on {host}';

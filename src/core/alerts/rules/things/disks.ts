@@ -1,4 +1,4 @@
-// The built-in rules about what `vedette read-disks` finds. core/disks judges it.
+// The built-in rules about what `vedette read-disks` finds. core/host/disks judges it.
 import { type Entries, IS_SET } from './entry.ts';
 
 export const OF_DISKS: Entries = {

@@ -1,5 +1,5 @@
-// The built-in rules about the logs of units and containers. The agent judges them (core/log-failures).
-import { limits } from '../../limits.ts';
+// The built-in rules about the logs of units and containers. The agent judges them (core/host/log-failures).
+import { limits } from '../../../base/limits.ts';
 import { type Entries, IS_SET } from './entry.ts';
 
 /** A series has only one of the two labels. */

@@ -1,4 +1,4 @@
-// The built-in rules about the scripts of --scripts. The agent judges their runs (core/scripts/results.ts).
+// The built-in rules about the scripts of --scripts. The agent judges their runs (core/host/scripts/results.ts).
 import { type Entries, IS_SET } from './entry.ts';
 
 const SCRIPT = 'Script {labels.script} on {host}';

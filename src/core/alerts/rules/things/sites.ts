@@ -1,4 +1,4 @@
-// The built-in rules about the requests in access logs. The agent judges them (core/sites).
+// The built-in rules about the requests in access logs. The agent judges them (core/host/sites).
 import { type Entries, type Entry, IS_SET } from './entry.ts';
 
 const REQUESTS = '{value} of requests to {labels.site} on {host}';

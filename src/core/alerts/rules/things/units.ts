@@ -1,4 +1,4 @@
-// The built-in rules about the units of systemd. The agent judges them (core/systemd). `unit-failed` is older, and is in ../host-rules.ts.
+// The built-in rules about the units of systemd. The agent judges them (core/host/systemd). `unit-failed` is older, and is in ../host-rules.ts.
 import { type Entries, hasProblem, MEMORY_FULL, UNIT, withFailure } from './entry.ts';
 
 export const OF_UNITS: Entries = {

@@ -1,7 +1,7 @@
 // Frames on a stream: | type (varint) | length (varint) | payload |. This is the format of HTTP/3 (RFC 9114, section 7). Our own messages inside
 // a WebTransport stream use the same format.
-import { VedetteError } from '../errors.ts';
-import { sizeText } from '../units.ts';
+import { VedetteError } from '../../errors.ts';
+import { sizeText } from '../../text/units.ts';
 import { readVarint, varint } from './varint.ts';
 
 export interface Frame {

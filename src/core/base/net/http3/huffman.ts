@@ -1,6 +1,6 @@
 // Decodes the Huffman code of HTTP headers (RFC 7541, appendix B). The code is canonical: codes of the same length count up, in the order
 // of their bytes. So all codes follow from their lengths.
-import { invalidArgument } from '../errors.ts';
+import { invalidArgument } from '../../errors.ts';
 
 // biome-ignore format: otherwise each number is on a line of its own
 const CODE_LENGTHS = [

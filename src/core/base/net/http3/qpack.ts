@@ -1,5 +1,5 @@
 // Headers of HTTP/3 (QPACK, RFC 9204), without the dynamic table: our settings forbid it.
-import { invalidArgument } from '../errors.ts';
+import { invalidArgument } from '../../errors.ts';
 import { decodeHuffman } from './huffman.ts';
 
 export type Headers = ReadonlyMap<string, string>;

@@ -1,12 +1,12 @@
 // Encodes the samples of a scrape as requests of remote write 2.0 (proto/prometheus/remote-v2.proto), which has the types of the series.
 // The generated encoder cannot write a stale marker, because that is a NaN with certain bits.
-import { cached } from '../../cached.ts';
-import type { Millis } from '../../ids.ts';
-import { limits } from '../../limits.ts';
+import { cached } from '../../../base/cached.ts';
+import type { Millis } from '../../../base/ids.ts';
+import { limits } from '../../../base/limits.ts';
 import type { PromqlType } from '../../prometheus/series.ts';
-import { prometheus } from '../../proto.ts';
+import { prometheus } from '../../proto/proto.ts';
 import { STALE } from '../../series/sample-record.ts';
-import { each, type Work } from '../../work.ts';
+import { each, type Work } from '../../../base/work.ts';
 import type { Series, Word } from './known-series.ts';
 
 const { requestSeries, requestLabelsSize } = limits.scrape;
@@ -25,7 +25,7 @@ const [LABELS, SAMPLE, METADATA] = [0x0a, 0x12, 0x2a];
 const [VALUE, TIMESTAMP, METRIC_TYPE] = [0x09, 0x10, 0x08];
 const STALE_MARKER = 0x7ff0000000000002n;
 
-/** Units of work (core/work.ts) to find the place of a sample. */
+/** Units of work (core/base/work.ts) to find the place of a sample. */
 const ORDER_UNITS = 100;
 
 const utf8 = new TextEncoder();

@@ -6,8 +6,8 @@
 //   └──────────────── series ──────────────────┘ value, then a timestamp or an exemplar or both
 //
 // A page repeats its series at every scrape. So `readSample` only finds the end of the series, and `readSeries` reads it when it is new.
-import type { Millis } from '../../ids.ts';
-import { limits } from '../../limits.ts';
+import type { Millis } from '../../../base/ids.ts';
+import { limits } from '../../../base/limits.ts';
 import type { PromqlType } from '../../prometheus/series.ts';
 
 const { lineLabelsMax } = limits.scrape;

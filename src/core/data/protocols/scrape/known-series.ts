@@ -1,8 +1,8 @@
 // The series of a service that an agent remembers from one scrape to the next. A known series costs one look-up of its text.
-import type { Millis } from '../../ids.ts';
-import { limits } from '../../limits.ts';
+import type { Millis } from '../../../base/ids.ts';
+import { limits } from '../../../base/limits.ts';
 import type { PromqlType } from '../../prometheus/series.ts';
-import { sizeText } from '../../units.ts';
+import { sizeText } from '../../../base/text/units.ts';
 import { readSeries } from './exposition.ts';
 
 /** A name or a value of a label. All series of a service share it. */

@@ -6,13 +6,13 @@
 //   2. A scrape that fails has no samples of the page, even if a part of it was read.
 //   3. A series that the last scrape had and this one lacks gets one stale marker, unless the page gave it a timestamp.
 //   4. `up` is the first sample, so it is the last that a limit of the brokers refuses.
-import { SCRAPE_ERROR } from '../../host-jobs.ts';
-import type { Millis } from '../../ids.ts';
-import { limits } from '../../limits.ts';
+import { SCRAPE_ERROR } from '../../model/host-jobs.ts';
+import type { Millis } from '../../../base/ids.ts';
+import { limits } from '../../../base/limits.ts';
 import type { PromqlType } from '../../prometheus/series.ts';
 import { STALE } from '../../series/sample-record.ts';
-import { sizeText } from '../../units.ts';
-import { each, type Work } from '../../work.ts';
+import { sizeText } from '../../../base/text/units.ts';
+import { each, type Work } from '../../../base/work.ts';
 import { compactOrder, ScrapeEncoder } from './encode-scrape.ts';
 import { readNumber, readSample, readTypes } from './exposition.ts';
 import type { KnownSeries, LabelRules, Series } from './known-series.ts';
@@ -21,7 +21,7 @@ const { futureMaxMs, pastMaxMs } = limits.frames;
 const { linesMax } = limits.scrape;
 const SHOWN = 100;
 
-/** Units of work (core/work.ts) in an agent, which runs without optimized code. */
+/** Units of work (core/base/work.ts) in an agent, which runs without optimized code. */
 const LINE_UNITS = 500;
 const SAMPLE_UNITS = 1_000;
 

@@ -1,5 +1,5 @@
 // One part of Grafana's JSON can stand for another, so a small file can stand for a huge one. Whoever copies a part counts it here first.
-import { limits } from '../../limits.ts';
+import { limits } from '../../../base/limits.ts';
 
 /** It is no VedetteError, because those cost only a panel or a variable, and this must end the translation. */
 export class TooManyCopies extends Error {}

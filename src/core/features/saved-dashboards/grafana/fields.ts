@@ -1,5 +1,5 @@
 // Translates a panel's `fieldConfig`: units, thresholds, mappings and overrides.
-import { limits } from '../../limits.ts';
+import { limits } from '../../../base/limits.ts';
 import { unitFromGrafana } from '../units.ts';
 import type { CountCopies } from './copies.ts';
 import {

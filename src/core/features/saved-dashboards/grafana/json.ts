@@ -1,6 +1,6 @@
 // Reads Grafana's JSON, in which any field may be missing or of another type.
-import { invalidArgument } from '../../errors.ts';
-import { isObject } from '../../is-object.ts';
+import { invalidArgument } from '../../../base/errors.ts';
+import { isObject } from '../../../base/is-object.ts';
 import { readPattern } from '../patterns.ts';
 
 export type Json = Readonly<Record<string, unknown>>;

@@ -2,8 +2,8 @@
 //
 // The options of a panel (panel.ts), its field settings (fields.ts) and the options of its transformations (transformations.ts) have lists
 // of their own. Those are stricter: a panel with an unknown one is not drawn.
-import { cached } from '../../cached.ts';
-import { shortList } from '../../units.ts';
+import { cached } from '../../../base/cached.ts';
+import { shortList } from '../../../base/text/units.ts';
 import type { Dashboard } from '../model.ts';
 import { isSet, type Json, objectAt, objectsIn, shortened, textIn, words } from './json.ts';
 

@@ -1,10 +1,10 @@
 // Finds the selectors that also match series which vedette has and a Prometheus has not. A sum of them is higher than in Grafana.
-import { cached } from '../../cached.ts';
-import { VedetteError } from '../../errors.ts';
-import { parseQuery } from '../../promql/parse.ts';
-import { type Matcher, selectorsIn } from '../../promql/syntax.ts';
-import { HOUR_MS, MINUTE_MS } from '../../units.ts';
-import type { Work } from '../../work.ts';
+import { cached } from '../../../base/cached.ts';
+import { VedetteError } from '../../../base/errors.ts';
+import { parseQuery } from '../../../data/promql/parse.ts';
+import { type Matcher, selectorsIn } from '../../../data/promql/syntax.ts';
+import { HOUR_MS, MINUTE_MS } from '../../../base/text/units.ts';
+import type { Work } from '../../../base/work.ts';
 import type { Dashboard, Variable } from '../model.ts';
 import { promqlIn } from '../variable-syntax.ts';
 import { ALL, chosenOf, fillMacros, fillVariables, type Values } from '../variables.ts';

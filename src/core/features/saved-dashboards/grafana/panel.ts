@@ -1,7 +1,7 @@
 // Translates one panel. Whatever cannot be translated, and changes more than the looks, makes the panel `undrawn`.
-import { VedetteError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
-import { SLICE, type Work } from '../../work.ts';
+import { VedetteError } from '../../../base/errors.ts';
+import { limits } from '../../../base/limits.ts';
+import { SLICE, type Work } from '../../../base/work.ts';
 import { checkPanel } from '../check-panel.ts';
 import { isOverTime, type Panel, type Query, queryIdAt } from '../model.ts';
 import { parsePanel } from '../parse.ts';

@@ -1,6 +1,6 @@
 // Translates the queries of a panel, and the times for which they ask.
-import { limits } from '../../limits.ts';
-import { durationOf } from '../../units.ts';
+import { limits } from '../../../base/limits.ts';
+import { durationOf } from '../../../base/text/units.ts';
 import type { Checks } from '../check-panel.ts';
 import { queryIdAt } from '../model.ts';
 import { isNoTime, timeSpanOf } from '../time-span.ts';

@@ -1,5 +1,5 @@
 // The notes that follow from a translated dashboard as a whole.
-import type { Work } from '../../work.ts';
+import type { Work } from '../../../base/work.ts';
 import type { Dashboard } from '../model.ts';
 import { type Json, objectAt, objectsIn, textIn } from './json.ts';
 import { fieldNotes } from './known-fields.ts';

@@ -1,6 +1,6 @@
 // Finds out which data source a panel or a variable asks. vedette stands in for every Prometheus, and for nothing else.
-import { cached } from '../../cached.ts';
-import { shortList } from '../../units.ts';
+import { cached } from '../../../base/cached.ts';
+import { shortList } from '../../../base/text/units.ts';
 import type { Dashboard } from '../model.ts';
 import { variablesIn } from '../variables.ts';
 import { type Json, objectAt, objectsIn, refuse, shortened, textIn } from './json.ts';

@@ -1,6 +1,6 @@
 // Translates the settings from which Grafana computes a step: `interval`, `maxDataPoints` and `intervalFactor`. The last two are kept only
 // where they change a figure. Elsewhere they would just make a line coarser, or a current value older.
-import { durationOf, durationText } from '../../units.ts';
+import { durationOf, durationText } from '../../../base/text/units.ts';
 import { stepSecondsOf } from '../intervals.ts';
 import { variablesIn } from '../variables.ts';
 import { clamp, type Json, lacks, type Note, numberIn, objectAt, objectsIn, refuse, textIn, textsIn } from './json.ts';

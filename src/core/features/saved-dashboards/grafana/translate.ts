@@ -5,10 +5,10 @@
 //   const { name, dashboard, panels, drawn, notes } =
 //     await request('POST /api/v1/dashboards/translate', { body: { grafana: JSON.parse(text), fileName } });
 //   await saveDashboard(name, { ...dashboard, version: 0 });
-import { invalidArgument } from '../../errors.ts';
-import { limits } from '../../limits.ts';
-import { DAY_MS, durationOf, durationText, HOUR_MS } from '../../units.ts';
-import type { Work } from '../../work.ts';
+import { invalidArgument } from '../../../base/errors.ts';
+import { limits } from '../../../base/limits.ts';
+import { DAY_MS, durationOf, durationText, HOUR_MS } from '../../../base/text/units.ts';
+import type { Work } from '../../../base/work.ts';
 import { queryCheck, regexCheck } from '../check-panel.ts';
 import { checkSize, panelCount } from '../dashboard.ts';
 import type { Dashboard, Panel } from '../model.ts';

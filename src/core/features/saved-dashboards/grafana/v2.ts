@@ -2,8 +2,8 @@
 //
 // V2 nests rows and tabs, and the classic model has one level of rows. So each section that holds panels becomes a row, with the titles of
 // the sections around it: "Hosts / Disks". A repeated section becomes one row with all that it holds, because that is repeated together.
-import { invalidArgument } from '../../errors.ts';
-import { limits } from '../../limits.ts';
+import { invalidArgument } from '../../../base/errors.ts';
+import { limits } from '../../../base/limits.ts';
 import { variablesIn } from '../variables.ts';
 import { copyCounter, type CountCopies } from './copies.ts';
 import { clamp, isSet, type Json, numberIn, objectAt, objectsIn, shortened, textIn } from './json.ts';

@@ -1,6 +1,6 @@
 // Translates Grafana's `templating`.
-import { VedetteError } from '../../errors.ts';
-import type { Work } from '../../work.ts';
+import { VedetteError } from '../../../base/errors.ts';
+import type { Work } from '../../../base/work.ts';
 import { queryCheck, type RegexCheck } from '../check-panel.ts';
 import { stepSecondsOf } from '../intervals.ts';
 import { SORTS, type Variable } from '../model.ts';

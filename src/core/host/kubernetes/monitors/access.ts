@@ -3,8 +3,8 @@
 // Invariants
 //   1. A monitor gets only the Secrets and ConfigMaps of its own namespace, and only if the settings list that.
 //   2. No path of a monitor is opened. It chooses its targets, so it could send any file to itself, such as the agent's token.
-import { invalidArgument } from '../../errors.ts';
-import { type Json, objectOf } from '../../loose-json.ts';
+import { invalidArgument } from '../../../base/errors.ts';
+import { type Json, objectOf } from '../../../base/text/loose-json.ts';
 import { ACCOUNT_DIRECTORY } from '../kubeconfig.ts';
 import type { ClusterSettings } from './settings.ts';
 import { Spec } from './spec.ts';

@@ -3,9 +3,9 @@
 //   monitor ─▶ an item of `scrape_configs` ─▶ `readJob`, which checks it as it checks a file
 //
 // Invariant: a mistake costs only its endpoint, and each field that is not used is named.
-import { VedetteError } from '../../errors.ts';
-import { limits } from '../../limits.ts';
-import type { Json } from '../../loose-json.ts';
+import { VedetteError } from '../../../base/errors.ts';
+import { limits } from '../../../base/limits.ts';
+import type { Json } from '../../../base/text/loose-json.ts';
 import { type Finding, readFields } from '../../scrape-targets/config-fields.ts';
 import { type Job, readJob, type Shared } from '../../scrape-targets/job.ts';
 import type { Dialect } from '../../scrape-targets/relabel.ts';

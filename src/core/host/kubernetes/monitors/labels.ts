@@ -1,6 +1,6 @@
 // Chooses the targets of a monitor, and gives them the labels that the Prometheus Operator gives them.
-import { invalidArgument } from '../../errors.ts';
-import { type Json, objectOf, textOf } from '../../loose-json.ts';
+import { invalidArgument } from '../../../base/errors.ts';
+import { type Json, objectOf, textOf } from '../../../base/text/loose-json.ts';
 import { type FoundTarget, foundLabel } from '../../scrape-targets/target-state.ts';
 import { META } from '../objects.ts';
 import type { Spec } from './spec.ts';

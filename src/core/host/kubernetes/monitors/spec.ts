@@ -1,6 +1,6 @@
 // Reads the spec of a monitor. Fields reach a job only by name, so a field of a later operator can never name a file.
-import { isObject } from '../../is-object.ts';
-import { type Json, listOf, objectOf, textOf } from '../../loose-json.ts';
+import { isObject } from '../../../base/is-object.ts';
+import { type Json, listOf, objectOf, textOf } from '../../../base/text/loose-json.ts';
 
 /** The API server has types, but the readers of YAML files expect texts. */
 export function withTexts(value: unknown): unknown {

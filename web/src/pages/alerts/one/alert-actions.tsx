@@ -1,6 +1,6 @@
 // The buttons on the page of an alert. Operators acknowledge and silence it; admins also end it, and change its rule.
 import { createResource, createSignal, Show } from 'solid-js';
-import { canBeForgotten, isAlertOf } from '../../../../../src/core/services/coverage.ts';
+import { canBeForgotten, isAlertOf } from '../../../../../src/core/host/services/coverage.ts';
 import { request } from '../../../parts/api.ts';
 import { FormDialog } from '../../../parts/form-dialog.tsx';
 import { whenText } from '../../../parts/format.ts';

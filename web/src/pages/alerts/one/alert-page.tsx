@@ -1,6 +1,6 @@
 // The page of one alert, in the order in which somebody who was woken asks: what is broken, why, and who knows of it.
 import { createEffect, createMemo, createResource, Show } from 'solid-js';
-import { linkMark } from '../../../../../src/core/alerts/link-mark.ts';
+import { linkMark } from '../../../../../src/core/alerts/messages/link-mark.ts';
 import { Named } from '../../../explain/alert-changes.tsx';
 import { hostPath, link, query } from '../../../frame/address.ts';
 import { setTitle } from '../../../frame/title.ts';

@@ -1,7 +1,7 @@
 // The parts about why an alert fires: its likely cause with the evidence, what changed, its log lines, and what it causes in turn.
 import { createMemo, createResource, For, Show } from 'solid-js';
-import { urgencyOf } from '../../../../../src/core/alerts/severity.ts';
-import { beforeAndDuring } from '../../../../../src/core/explain/shown-values.ts';
+import { urgencyOf } from '../../../../../src/core/base/severity.ts';
+import { beforeAndDuring } from '../../../../../src/core/features/explain/shown-values.ts';
 import { Named } from '../../../explain/alert-changes.tsx';
 import { namesOf } from '../../../explain/change-list.tsx';
 import { hostPath, link } from '../../../frame/address.ts';

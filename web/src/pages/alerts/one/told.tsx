@@ -1,6 +1,6 @@
 // Who was told of an alert, who has acknowledged it, and who is next.
 import { createSignal, Index, Show } from 'solid-js';
-import type { Json } from '../../../../../src/actors/api/table/json.ts';
+import type { Json } from '../../../../../src/actors/base/api/table/json.ts';
 import { request } from '../../../parts/api.ts';
 import { spanText, whenText } from '../../../parts/format.ts';
 import { createLoader } from '../../../parts/loader.ts';

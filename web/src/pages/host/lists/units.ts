@@ -1,5 +1,5 @@
 // The systemd units of a host. An agent names only those with a problem, and those in which its busiest programs run.
-import { UNIT_NAME } from '../../../../../src/core/programs/program.ts';
+import { UNIT_NAME } from '../../../../../src/core/data/model/program.ts';
 import { bytes, count } from '../../../parts/format.ts';
 import { cores, PROGRAM_METRICS } from '../../../store/programs.ts';
 import type { LastValue } from '../past.ts';

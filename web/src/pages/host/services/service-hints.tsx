@@ -1,6 +1,6 @@
 // The steps that make the agent read the services that it has found, or forget one. Reasons and commands come from the agent.
 import { createMemo, Index, Show } from 'solid-js';
-import { canBeForgotten, hasGap } from '../../../../../src/core/services/coverage.ts';
+import { canBeForgotten, hasGap } from '../../../../../src/core/host/services/coverage.ts';
 import { CopyCommand } from '../../../parts/copy-command.tsx';
 import type { Host } from '../../../store/host.ts';
 import { ForgetService } from '../../services/forget-service.tsx';

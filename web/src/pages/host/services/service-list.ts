@@ -1,7 +1,7 @@
 // The services that have charts on the page of a host. The charts themselves are loaded on demand.
 import { CHARTED } from '../../../../../gen/services/charted.ts';
 
-export { SERVICES } from '../../../../../src/core/services/catalog.ts';
+export { SERVICES } from '../../../../../src/core/host/services/catalog.ts';
 
 const SHOWN: ReadonlySet<string> = new Set(Object.values(CHARTED).flat());
 

@@ -2,8 +2,8 @@
 import { createMemo, For, Show } from 'solid-js';
 import { CHARTED } from '../../../../../gen/services/charted.ts';
 import { CHARTS } from '../../../../../gen/services/charts.ts';
-import type { ServiceChart, ServiceFacts } from '../../../../../src/core/services/tables.ts';
-import { hasGap, isAlertOf } from '../../../../../src/core/services/coverage.ts';
+import type { ServiceChart, ServiceFacts } from '../../../../../src/core/host/services/tables.ts';
+import { hasGap, isAlertOf } from '../../../../../src/core/host/services/coverage.ts';
 import type { AlertMark } from '../../../charts/line-marks.ts';
 import { query } from '../../../frame/address.ts';
 import { Panel } from '../../../panels/panel.tsx';

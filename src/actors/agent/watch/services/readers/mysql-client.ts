@@ -5,7 +5,7 @@
 //   2. A password is sent as plain text only through a Unix socket.
 import { createHash, publicEncrypt } from 'node:crypto';
 import type { Duplex } from 'node:stream';
-import { limits } from '../../../../core/limits.ts';
+import { limits } from '../../../../../core/base/limits.ts';
 import {
   checked,
   type Greeting,
@@ -16,7 +16,7 @@ import {
   parseSwitch,
   type Row,
   WrongPacket,
-} from '../../../../core/services/mysql-packets.ts';
+} from '../../../../../core/host/services/mysql-packets.ts';
 
 export interface Login {
   readonly user: string;

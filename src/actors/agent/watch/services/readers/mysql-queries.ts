@@ -1,10 +1,10 @@
 // The queries of one reading of MySQL or MariaDB. None reads a table of the application, or the text of a statement.
 import { statfs } from 'node:fs/promises';
-import { limits } from '../../../../core/limits.ts';
-import { type Row, ServerError } from '../../../../core/services/mysql-packets.ts';
-import { addChannels, addFigures, figuresOf, VARIABLES } from '../../../../core/services/mysql-page.ts';
-import { MysqlTroubles } from '../../../../core/services/mysql-troubles.ts';
-import { Page } from '../../../../core/services/page.ts';
+import { limits } from '../../../../../core/base/limits.ts';
+import { type Row, ServerError } from '../../../../../core/host/services/mysql-packets.ts';
+import { addChannels, addFigures, figuresOf, VARIABLES } from '../../../../../core/host/services/mysql-page.ts';
+import { MysqlTroubles } from '../../../../../core/host/services/mysql-troubles.ts';
+import { Page } from '../../../../../core/host/services/page.ts';
 import type { Access } from '../reader.ts';
 import type { MysqlClient } from './mysql-client.ts';
 

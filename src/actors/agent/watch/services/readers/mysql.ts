@@ -1,12 +1,12 @@
 // Reads MySQL and MariaDB by their socket, as the agent's own user. The connection stays open, so that the agent still reads a server that has
 // no connections left.
 import { readFileSync, statSync } from 'node:fs';
-import { limits } from '../../../../core/limits.ts';
-import { addressOf, listenersOf } from '../../../../core/services/listeners.ts';
-import { mysqlOptions, type OptionFiles } from '../../../../core/services/mysql-options.ts';
-import { ServerError, WrongPacket } from '../../../../core/services/mysql-packets.ts';
-import { AT_MAX_CONNECTIONS, NO_FILE, NO_THREAD, REFUSING } from '../../../../core/services/mysql-troubles.ts';
-import { shellWord } from '../../../../core/services/shell.ts';
+import { limits } from '../../../../../core/base/limits.ts';
+import { addressOf, listenersOf } from '../../../../../core/host/services/listeners.ts';
+import { mysqlOptions, type OptionFiles } from '../../../../../core/host/services/mysql-options.ts';
+import { ServerError, WrongPacket } from '../../../../../core/host/services/mysql-packets.ts';
+import { AT_MAX_CONNECTIONS, NO_FILE, NO_THREAD, REFUSING } from '../../../../../core/host/services/mysql-troubles.ts';
+import { shellWord } from '../../../../../core/host/services/shell.ts';
 import { namesIn } from '../../host/files.ts';
 import { uidOfFile } from '../owners.ts';
 import { type Access, Busy, Full, type Located, type Reader, Refusal } from '../reader.ts';

@@ -1,10 +1,10 @@
 // Tells whether nginx is full, and whether its workers and upstreams run. nginx-prometheus-exporter has none of these series.
-import { describeError } from '../../../../core/errors.ts';
-import type { Millis } from '../../../../core/ids.ts';
-import { ErrorSpell } from '../../../../core/services/error-spell.ts';
-import { withoutVar } from '../../../../core/services/nginx-upstreams.ts';
-import { Page } from '../../../../core/services/page.ts';
-import { type Probe, type Way, waysOf } from '../../../../core/services/probe.ts';
+import { describeError } from '../../../../../core/base/errors.ts';
+import type { Millis } from '../../../../../core/base/ids.ts';
+import { ErrorSpell } from '../../../../../core/host/services/error-spell.ts';
+import { withoutVar } from '../../../../../core/host/services/nginx-upstreams.ts';
+import { Page } from '../../../../../core/host/services/page.ts';
+import { type Probe, type Way, waysOf } from '../../../../../core/host/services/probe.ts';
 import { type Access, type Found, Full } from '../reader.ts';
 import { readListeners, readSocketPaths } from '../scan-host.ts';
 import type { Outcome } from '../send-probe.ts';

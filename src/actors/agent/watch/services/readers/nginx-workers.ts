@@ -1,7 +1,7 @@
 // Watches the workers of one nginx, as far as /proc shows them to any user. stub_status tells neither its limits nor crashes.
 import { statSync } from 'node:fs';
-import { limits } from '../../../../core/limits.ts';
-import type { Upstream } from '../../../../core/services/nginx-upstreams.ts';
+import { limits } from '../../../../../core/base/limits.ts';
+import type { Upstream } from '../../../../../core/host/services/nginx-upstreams.ts';
 import { readText } from '../../host/files.ts';
 
 export interface NginxMaster {

@@ -2,10 +2,10 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { dirname, resolve } from 'node:path';
-import { limits } from '../../../../core/limits.ts';
-import { compileGlob } from '../../../../core/names.ts';
-import * as sockets from '../../../../core/services/listeners.ts';
-import { type NginxConfig, parseNginxConfig } from '../../../../core/services/nginx-config.ts';
+import { limits } from '../../../../../core/base/limits.ts';
+import { compileGlob } from '../../../../../core/data/model/names.ts';
+import * as sockets from '../../../../../core/host/services/listeners.ts';
+import { type NginxConfig, parseNginxConfig } from '../../../../../core/host/services/nginx-config.ts';
 import {
   endpointsOf,
   type NginxHost,
@@ -13,11 +13,11 @@ import {
   OUR_PATH,
   type PageAddress,
   statusPagesOf,
-} from '../../../../core/services/nginx-pages.ts';
-import { localUpstreams } from '../../../../core/services/nginx-upstreams.ts';
-import { Page } from '../../../../core/services/page.ts';
-import { endpointOf } from '../../../../core/services/settings.ts';
-import { shellWord } from '../../../../core/services/shell.ts';
+} from '../../../../../core/host/services/nginx-pages.ts';
+import { localUpstreams } from '../../../../../core/host/services/nginx-upstreams.ts';
+import { Page } from '../../../../../core/host/services/page.ts';
+import { endpointOf } from '../../../../../core/host/services/settings.ts';
+import { shellWord } from '../../../../../core/host/services/shell.ts';
 import { namesIn } from '../../host/files.ts';
 import { uidOfFile } from '../owners.ts';
 import { type Access, Busy, type HostView, type Located, type Reader, Refusal } from '../reader.ts';

@@ -1,6 +1,6 @@
 // Exporters, and all programs without a reader of their own. The scraper reads their /metrics; this only checks that there is such a page.
-import { serviceNamed } from '../../../../core/services/catalog.ts';
-import { addressOf, listenersOf, type ServiceProcess } from '../../../../core/services/listeners.ts';
+import { serviceNamed } from '../../../../../core/host/services/catalog.ts';
+import { addressOf, listenersOf, type ServiceProcess } from '../../../../../core/host/services/listeners.ts';
 import { findServer } from '../find-server.ts';
 import { type HostView, type KnownService, type Located, type Reader, Refusal } from '../reader.ts';
 

@@ -1,6 +1,6 @@
 // The queries of the reader of PostgreSQL 10 and later. Each column that is no label becomes the metric PREFIX_COLUMN, with the name that
 // postgres_exporter gives it. The columns of some views differ between versions, so these are read whole.
-import type { Millis } from '../../../../core/ids.ts';
+import type { Millis } from '../../../../../core/base/ids.ts';
 
 export type Row = Readonly<Record<string, unknown>>;
 

@@ -1,9 +1,9 @@
 // The queries that tell whether PostgreSQL does its work. postgres_exporter has none of these series. Most exist only while something is
 // wrong, and their label `cause` is a part of the alert's message.
-import { cached } from '../../../../core/cached.ts';
-import type { Millis } from '../../../../core/ids.ts';
-import { limits } from '../../../../core/limits.ts';
-import { ErrorSpell } from '../../../../core/services/error-spell.ts';
+import { cached } from '../../../../../core/base/cached.ts';
+import type { Millis } from '../../../../../core/base/ids.ts';
+import { limits } from '../../../../../core/base/limits.ts';
+import { ErrorSpell } from '../../../../../core/host/services/error-spell.ts';
 import type { Query, Row } from './postgresql-queries.ts';
 
 export const AT_MAX_CONNECTIONS = 'it has reached max_connections';

@@ -1,11 +1,11 @@
 // Reads PostgreSQL by its socket, as the agent's own user. The connection stays open, so that the agent still reads a server that has no
 // connections left.
 import type Postgres from 'postgres';
-import { cached } from '../../../../core/cached.ts';
-import { limits } from '../../../../core/limits.ts';
-import { addressOf, listenersOf } from '../../../../core/services/listeners.ts';
-import { Page } from '../../../../core/services/page.ts';
-import { shellWord } from '../../../../core/services/shell.ts';
+import { cached } from '../../../../../core/base/cached.ts';
+import { limits } from '../../../../../core/base/limits.ts';
+import { addressOf, listenersOf } from '../../../../../core/host/services/listeners.ts';
+import { Page } from '../../../../../core/host/services/page.ts';
+import { shellWord } from '../../../../../core/host/services/shell.ts';
 import { uidOfFile } from '../owners.ts';
 import { type Access, Busy, Full, type Located, type Reader, Recovering, Refusal } from '../reader.ts';
 import { knock } from './postgresql-knock.ts';

@@ -1,15 +1,15 @@
 // Reads Redis and Valkey with INFO. The connection stays open, so that the agent still reads a server that has no connections left.
-import { limits } from '../../../../core/limits.ts';
-import { addressOf, listenersOf } from '../../../../core/services/listeners.ts';
-import { redisFields, redisPage } from '../../../../core/services/redis-info.ts';
+import { limits } from '../../../../../core/base/limits.ts';
+import { addressOf, listenersOf } from '../../../../../core/host/services/listeners.ts';
+import { redisFields, redisPage } from '../../../../../core/host/services/redis-info.ts';
 import {
   AT_MAXCLIENTS,
   BUSY,
   failsToSave,
   RedisRefusals,
   REFUSING_CLIENTS,
-} from '../../../../core/services/redis-refusals.ts';
-import { shellWord } from '../../../../core/services/shell.ts';
+} from '../../../../../core/host/services/redis-refusals.ts';
+import { shellWord } from '../../../../../core/host/services/shell.ts';
 import { type Access, Busy, Full, isClosedUnread, type Located, type Reader, Refusal } from '../reader.ts';
 
 type Ask = (...words: string[]) => Promise<string>;

@@ -1,9 +1,9 @@
 // The bodies and answers of alerts.ts. The parsers in src/core check the bodies, because they also read the stored documents.
 import { z } from 'zod';
-import { MEANS } from '../../../core/alerts/meaning.ts';
-import { RECEIVER_KINDS } from '../../../core/alerts/receivers/all.ts';
-import { DAYS } from '../../../core/alerts/weekly.ts';
-import { limits } from '../../../core/limits.ts';
+import { MEANS } from '../../../../../core/alerts/rules/meaning.ts';
+import { RECEIVER_KINDS } from '../../../../../core/alerts/receivers/all.ts';
+import { DAYS } from '../../../../../core/alerts/send/weekly.ts';
+import { limits } from '../../../../../core/base/limits.ts';
 import { alertmanagerSchemas, grouping } from './alertmanager-schemas.ts';
 import {
   Change,

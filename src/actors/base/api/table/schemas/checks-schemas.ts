@@ -1,6 +1,6 @@
-// The bodies and answers of checks.ts. The parser in src/core/checks checks the body, because it also reads the stored documents.
+// The bodies and answers of checks.ts. The parser in src/core/features/checks checks the body, because it also reads the stored documents.
 import { z } from 'zod';
-import { PHASES } from '../../../core/checks/probe.ts';
+import { PHASES } from '../../../../../core/features/checks/probe.ts';
 import { completeness, count, labels, mayBeOld, text, time, version } from './common-schemas.ts';
 
 const duration = text.describe('A duration such as 30s, 2m or 6h.');

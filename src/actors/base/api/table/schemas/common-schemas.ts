@@ -1,6 +1,6 @@
 // The parts that the schemas of several features have.
 import { z } from 'zod';
-import { ERROR_CODES } from '../../../core/errors.ts';
+import { ERROR_CODES } from '../../../../../core/base/errors.ts';
 
 export const text = z.string();
 export const texts = z.array(text);

@@ -1,6 +1,6 @@
 // The bodies and answers of dashboards.ts.
 import { z } from 'zod';
-import { COMPARISONS, PANEL_KINDS, SETTINGS, SORTS } from '../../../core/dashboards/model.ts';
+import { COMPARISONS, PANEL_KINDS, SETTINGS, SORTS } from '../../../../../core/features/saved-dashboards/model.ts';
 import { completeness, count, mayBeOld, text, texts, time, version } from './common-schemas.ts';
 
 const optional = <Shape extends z.ZodRawShape>(shape: Shape) =>

@@ -1,6 +1,6 @@
 // The bodies and answers of faults.ts.
 import { z } from 'zod';
-import type { Millis } from '../../../core/ids.ts';
+import type { Millis } from '../../../../../core/base/ids.ts';
 import { count, text, texts, time } from './common-schemas.ts';
 
 const DURATION_MAX_MS: Millis = 60 * 60_000;

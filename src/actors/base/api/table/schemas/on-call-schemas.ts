@@ -1,6 +1,6 @@
 // The hours and rotations of receivers, and the drill (docs/on-call.md).
 import { z } from 'zod';
-import { DAYS } from '../../../core/alerts/weekly.ts';
+import { DAYS } from '../../../../../core/alerts/send/weekly.ts';
 import { count, labels, text, texts, time } from './common-schemas.ts';
 
 const window = z.strictObject({

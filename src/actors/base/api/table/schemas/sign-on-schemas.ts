@@ -1,8 +1,8 @@
 // The bodies and answers of sign-on.ts.
 import { z } from 'zod';
-import { isHttp } from '../../../core/http-url.ts';
-import { CLIENT_AUTHS } from '../../../core/sign-on/provider.ts';
-import { PERSON_ROLES } from '../caller.ts';
+import { isHttp } from '../../../../../core/base/net/http-url.ts';
+import { CLIENT_AUTHS } from '../../../../../core/features/sign-on/provider.ts';
+import { PERSON_ROLES } from '../../caller.ts';
 import { completeness, count, mayBeOld, text, texts, version } from './common-schemas.ts';
 
 const role = z.enum(PERSON_ROLES);
