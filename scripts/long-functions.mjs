@@ -4,7 +4,7 @@
 // `node scripts/long-functions.mjs [DIR]` checks DIR (default: the repository), and exits with 1 if there is an error.
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const scripts = dirname(fileURLToPath(import.meta.url));
@@ -32,11 +32,14 @@ function findLongFunctions() {
   }));
 }
 
+/** A file may move to another folder. */
+const withoutFolders = (list) => new Map([...list].map(([entry, length]) => [basename(entry), length]));
+
 /** Compares the list with all its versions, so that a commit cannot make room for itself. Without git, there are none. */
 function checkHistory(listed) {
   const commits = run('git', 'log', '--format=%H', '--', LIST).stdout?.split('\n').filter(Boolean) ?? [];
-  const versions = commits.map((commit) => parseList(run('git', 'show', `${commit}:./${LIST}`).stdout));
-  return [...listed].flatMap(([entry, length]) => {
+  const versions = commits.map((commit) => withoutFolders(parseList(run('git', 'show', `${commit}:./${LIST}`).stdout)));
+  return [...withoutFolders(listed)].flatMap(([entry, length]) => {
     if (versions.some((version) => !version.has(entry))) return `"${entry}" was added, but the list may only shrink`;
     const shorter = versions.find((version) => version.get(entry) < length);
     return shorter === undefined ? [] : `"${entry}" had ${shorter.get(entry)} lines, and may not grow`;
