@@ -2,7 +2,7 @@
 // With --peers, release 0.4.0 gets the same rows.
 //
 //   vedette bench fleet-files [--hosts=10000] [--seconds=307] [--peers] [--data=DIR] [--json]
-import { mkdtempSync } from 'node:fs';
+import { existsSync, mkdtempSync } from 'node:fs';
 import { schemaOf } from '../src/actors/cluster/shard/schemas.ts';
 import type { HostRows, Schema, SeriesDefinition } from '../src/core/data/model/frame.ts';
 import type { PartCutter } from '../src/core/data/history/part-cutter.ts';
@@ -36,9 +36,11 @@ const flags = benchFlags('fleet-files', { seconds: 307, hosts: 10_000 });
 const report = createReport('fleet-files', flags);
 
 async function load(directory: string): Promise<Version> {
+  // Up to release 0.5.0, src/core has no groups.
+  const data = existsSync(`${directory}/dist/src/core/data`) ? 'core/data' : 'core';
   return {
     ...((await import(`${directory}/dist/bench/month/open-store.js`)) as Pick<Version, 'openStore'>),
-    ...((await import(`${directory}/dist/src/core/data/history/part-cutter.js`)) as Pick<Version, 'PartCutter'>),
+    ...((await import(`${directory}/dist/src/${data}/history/part-cutter.js`)) as Pick<Version, 'PartCutter'>),
   };
 }
 

@@ -12,6 +12,7 @@ import { recordAnswers } from './upgrade-answers.mjs';
 import { PAST_HOSTS, storePast } from './upgrade-past.mjs';
 import { becomes, isRunning, start, stop, THIS_VERSION, until } from './upgrade-processes.mjs';
 import { INSTANCES, startSending } from './upgrade-samples.mjs';
+import { placeIn } from './moved-modules.mjs';
 
 const HOSTS = 20;
 const BROKERS = ['b1', 'b2', 'b3'];
@@ -24,7 +25,7 @@ const FIRST_AGENT = 'first-release';
 const isSameSet = (one, other) => one.toSorted().join() === other.toSorted().join();
 const getJson = async (address, path) => (await fetch(`http://${address}${path}`)).json();
 
-const formatsOf = async (program) => (await import(join(program, 'dist/src/core/features/control/features.js'))).FEATURES;
+const formatsOf = async (program) => (await import(placeIn(program, 'dist/src/core/features/control/features.js'))).FEATURES;
 
 async function createCluster(work, old) {
   const readByOld = await formatsOf(old);

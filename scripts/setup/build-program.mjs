@@ -10,7 +10,8 @@ import { join } from 'node:path';
 import { build } from 'rolldown';
 import { BUNDLE_OPTIONS, keepOnly } from './bundle.mjs';
 import { root } from './commands.mjs';
-import { compileFolder } from './compile.mjs';
+import { compileFolder, removeOrphans } from './compile.mjs';
+import { writeForwarders } from './forward.mjs';
 
 const dir = join(root, 'dist/bundle');
 
@@ -18,7 +19,10 @@ const dir = join(root, 'dist/bundle');
 const messages = readFileSync(join(root, 'gen/proto.js'), 'utf8');
 mkdirSync(join(root, 'dist/gen'), { recursive: true });
 writeFileSync(join(root, 'dist/gen/proto.js'), messages.replace(/^\s*\/\*\*[\s\S]*?\*\/\n/gm, '').replace(/^ +/gm, ''));
-for (const folder of ['src', 'gen/services', 'scenarios/engine', 'bench']) compileFolder(folder);
+const FOLDERS = ['src', 'gen/services', 'scenarios/engine', 'bench'];
+for (const folder of FOLDERS) compileFolder(folder);
+const forwarders = writeForwarders('.js');
+for (const folder of FOLDERS) removeOrphans(folder, forwarders);
 
 const options = {
   ...BUNDLE_OPTIONS,

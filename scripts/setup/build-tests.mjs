@@ -5,15 +5,17 @@ import { build } from 'rolldown';
 import { bundledName, chooseTests } from '../test-files.mjs';
 import { BUNDLE_OPTIONS, EXTERNAL, keepOnly } from './bundle.mjs';
 import { root } from './commands.mjs';
-import { compileFolder } from './compile.mjs';
+import { compileFolder, removeOrphans } from './compile.mjs';
 
 const folder = join(root, 'test');
 const dir = join(root, 'dist/tests');
 /** These are installed only for the slow tests. */
 const TOOLS = /^(?:@modelcontextprotocol\/|axe-core|oidc-provider|playwright-core|rolldown|vite)/;
 
-compileFolder('test/fuzz');
-compileFolder('test/support');
+for (const programs of ['test/fuzz', 'test/support']) {
+  compileFolder(programs);
+  removeOrphans(programs);
+}
 
 /** Scripts run as they are, because they find other files from their own place. */
 const scripts = {

@@ -1,6 +1,8 @@
 // Runs the commands of the steps.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import fs from 'node:fs';
+import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 export const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -21,3 +23,10 @@ export async function run(command, args, options) {
 }
 
 export const runNode = (...args) => run(process.execPath, args);
+
+/** A process that runs may load a module at any time, so most files are left as they are. */
+export function update(path, text) {
+  if (fs.existsSync(path) && fs.readFileSync(path, 'utf8') === text) return;
+  fs.mkdirSync(dirname(path), { recursive: true });
+  fs.writeFileSync(path, text);
+}

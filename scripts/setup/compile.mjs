@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { transformSync } from 'rolldown/utils';
-import { root } from './commands.mjs';
+import { root, update } from './commands.mjs';
 
 const OPTIONS = {
   sourcemap: true,
@@ -11,13 +11,6 @@ const OPTIONS = {
 };
 
 const filesIn = (folder) => fs.readdirSync(join(root, folder), { recursive: true }).map((name) => join(folder, name));
-
-/** A process that runs may load a module at any time, so most files are left as they are. */
-function update(path, text) {
-  if (fs.existsSync(path) && fs.readFileSync(path, 'utf8') === text) return;
-  fs.mkdirSync(dirname(path), { recursive: true });
-  fs.writeFileSync(path, text);
-}
 
 /** @param path from the root. */
 function compileFile(path) {
@@ -30,11 +23,15 @@ function compileFile(path) {
   update(`${output}.map`, JSON.stringify({ version: 3, sources, names: map.names, mappings: map.mappings }));
 }
 
-/** Also removes the modules whose source is gone, so that they are neither packed nor imported. */
 export function compileFolder(folder) {
   for (const path of filesIn(folder)) if (path.endsWith('.ts') && !path.endsWith('.d.ts')) compileFile(path);
+}
+
+/** Removes the modules whose source is gone, so that they are neither packed nor imported. @param kept whole paths. */
+export function removeOrphans(folder, kept = new Set()) {
   for (const path of filesIn(join('dist', folder))) {
     const source = relative('dist', path).replace(/\.js(?:\.map)?$/, '.ts');
-    if (/\.js(?:\.map)?$/.test(path) && !fs.existsSync(join(root, source))) fs.rmSync(join(root, path));
+    const isOrphan = /\.js(?:\.map)?$/.test(path) && !fs.existsSync(join(root, source));
+    if (isOrphan && !kept.has(join(root, path))) fs.rmSync(join(root, path));
   }
 }

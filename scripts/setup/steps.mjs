@@ -9,6 +9,7 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { SHARED_WITH_PAGES } from '../shared-with-pages.mjs';
 import { root, runNode } from './commands.mjs';
+import { writeForwarders } from './forward.mjs';
 import { compileAddon, findCompiler } from './native.mjs';
 import { ALL_PACKAGES } from './packages.mjs';
 
@@ -21,6 +22,7 @@ const isForRunning = (name) => !OTHER_TOOLS.test(name) && !TEST_TOOLS.includes(n
 
 const PROTO_FOLDERS = ['proto/grpc/health/v1', 'proto/opentelemetry', 'proto/prometheus', 'proto/vedette/v1'];
 const ADDON = 'dist/native/vedette.node';
+const MOVES = 'scripts/moved-modules.txt';
 const SOURCES = ['src', 'gen/proto.js', 'gen/services', 'scenarios/engine', 'bench'];
 
 function generate() {
@@ -38,6 +40,11 @@ function generate() {
     'gen/proto.js',
     ...files.sort(),
   );
+}
+
+async function writeTypes() {
+  await runNode('node_modules/typescript/bin/tsc', '-p', 'tsconfig.client.json');
+  writeForwarders('.d.ts');
 }
 
 export const STEPS = {
@@ -89,7 +96,7 @@ export const STEPS = {
   program: {
     what: 'compiling',
     needs: ['generate', 'services'],
-    inputs: SOURCES,
+    inputs: [...SOURCES, MOVES],
     outputs: ['dist/src/cli/main.js', 'dist/bundle/main.cjs'],
     act: () => runNode('scripts/setup/build-program.mjs'),
   },
@@ -126,8 +133,8 @@ export const STEPS = {
   types: {
     what: "writing the client's types",
     needs: ['typescript', 'services', 'message-types'],
-    inputs: ['src', 'proto', 'tsconfig.json', 'tsconfig.client.json'],
+    inputs: ['src', 'proto', 'tsconfig.json', 'tsconfig.client.json', MOVES],
     outputs: ['dist/src/client/node.d.ts'],
-    act: () => runNode('node_modules/typescript/bin/tsc', '-p', 'tsconfig.client.json'),
+    act: writeTypes,
   },
 };

@@ -7,6 +7,7 @@ import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { readMoves } from '../../../scripts/moved-modules.mjs';
 import { tempDirectory } from '../../support/temp.ts';
 
 const directory = tempDirectory('package');
@@ -101,6 +102,27 @@ test('every packed file can be imported by its path, as in a package without "ex
     'dist/bundle/main.cjs',
   ])
     assert.is(require.resolve(`vedette/${file.replace(/\.\w+$/, '')}`), join(home, file));
+});
+
+test('a program imports the modules of release 0.5.0 by their old paths, with their types', () => {
+  const script = `
+    import { limits } from 'vedette/dist/src/core/limits.js';
+    import { limits as moved } from 'vedette/dist/src/core/base/limits.js';
+    import { isUnicode, labelOf } from 'vedette/dist/src/core/names';
+    import reduce from 'vedette/dist/src/actors/compute/worker.js';
+    console.log(limits === moved, isUnicode('a'), labelOf({ a: 'b' }, 'a'), typeof reduce);`;
+  assert.is(run(process.execPath, ['--input-type=module', '-e', script], directory), 'true true b function\n');
+  const require = createRequire(join(directory, 'program.js'));
+  for (const { from } of readMoves()) assert.is(require.resolve(`vedette/dist/${from}`), join(home, `dist/${from}.js`));
+
+  const program = `
+    import type { Json } from 'vedette/dist/src/actors/api/table/json.js';
+    export const id: Json<'Host'>['id'] = 'web-1';
+    // @ts-expect-error An id is a text.
+    export const wrong: Json<'Host'>['id'] = 1;`;
+  writeFileSync(join(directory, 'old.mts'), program);
+  const flags = ['--noEmit', '--strict', '--module', 'nodenext', '--target', 'es2022'];
+  run(process.execPath, [resolve('node_modules/typescript/bin/tsc'), ...flags, 'old.mts'], directory);
 });
 
 test.run();
