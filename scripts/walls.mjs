@@ -3,10 +3,10 @@
 //   1  src/machines and src/core do no I/O; machines do not invoke, spawn or send to actors
 //   4  only src/cli and scenarios/engine/live create transports, and only transports import packages for networks and servers
 //   6  imports go one way: core ← machines ← streams ← actors ← scenarios, cli; web imports only the client, the types of
-//      the HTTP API and the files in shared-with-pages.mjs; the client imports no code of the server; the folders of src/actors have an order, too
+//      the HTTP API and the files in shared-with-pages.mjs; the client imports no code of the server; folders.mjs has the order within src/actors and src/core
 //   9  only the port adapters use timers, clocks and random numbers of the system
 //
-// It also checks that pages make their links and requests in the one way that works under a base path, and that servers parse URLs only with
+// It also checks that no folder is crowded, that pages make their links and requests in the one way that works under a base path, and that servers parse URLs only with
 // src/core/base/net/url.ts.
 //
 // `node scripts/walls.mjs [DIR]` checks DIR (default: the repository), and exits with 1 if there is an error. oxlint checks for import cycles
@@ -14,25 +14,16 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { COUNTED, ENTRIES_MAX, ORDERS, OTHER_ENTRIES_MAX } from './folders.mjs';
 import { SHARED_WITH_PAGES } from './shared-with-pages.mjs';
 
 const root = resolve(process.argv[2] ?? dirname(dirname(fileURLToPath(import.meta.url))));
 
 /** The folders in order. Each may import itself and those before it. */
 const FOLDERS = ['src/core', 'src/machines', 'src/streams', 'src/actors', 'scenarios', 'src/cli'];
-/** The folders of src/actors, lowest first. Each may import itself and those before it. docs/architecture.md draws them. */
-const ACTORS = [
-  ...['stores', 'processes', 'api', 'inspector', 'faults'],
-  ...['raft', 'peers', 'shard', 'control', 'access'],
-  ...['agent', 'fleet', 'ingest'],
-  ...['redis', 'history', 'compute', 'reader', 'queries', 'explain', 'logs', 'services', 'subscriptions', 'follow'],
-  ...['protocols', 'promql', 'targets', 'checks', 'upkeep', 'alerts', 'mcp'],
-  ...['dashboards', 'annotations', 'status-pages'],
-  ...['provisioning', 'broker', 'dashboard', 'sign-on', 'transports'],
-];
 /** These folders get their data from the reader, and do not know where it is kept. */
 const QUERY_FOLDERS = ['src/actors/query/queries/', 'src/actors/query/explain/', 'src/actors/query/promql/', 'src/actors/alerts/'];
-const BEHIND_READER = /^src\/actors\/(?:history|redis|compute|shard\/window|reader(?!\/reader\.ts))\//;
+const BEHIND_READER = /^src\/actors\/\w+\/(?:history|redis|pool|shard\/window|reader(?!\/reader\.ts))\//;
 const WINDOW = /[sS]hard\??\.window\b|\bwindow\??\.(?:read|series|schemas|newest|hosts)\b/;
 /** The pages may import this file with `import type`, which leaves nothing in their bundle. */
 const API_TYPES = 'src/actors/base/api/table/json.ts';
@@ -43,7 +34,7 @@ const CLIENT_IMPORTS = ['rxjs', 'src/core/data/protocols/wire-reader.ts'];
 /** Folders without I/O, with the packages that they may import. */
 const PURE_PACKAGES = { 'src/core': ['@prometheus-io/lezer-promql', 're2js'], 'src/machines': ['xstate'] };
 /** Only these files may import the generated messages. */
-const PROTO_FILES = /^src\/core\/proto[\w-]*\.ts$/;
+const PROTO_FILES = /^src\/core\/data\/proto\//;
 /** Packages that use the network, and the files that may import them. */
 const OUTSIDE_PACKAGES = /^(?:@grpc\/|ws$|ioredis$|node:(?:net|http|http2|https|tls|dgram|child_process)$)/;
 const OUTSIDE_ADAPTERS = ['src/actors/transports/', 'src/actors/base/stores/', 'src/cli/', 'scenarios/engine/live/'];
@@ -118,12 +109,31 @@ function* sources(directory) {
 }
 
 const folderOf = (file) => FOLDERS.find((folder) => file.startsWith(`${folder}/`));
-const actorsFolderOf = (file) => /^src\/actors\/([^/]+)\//.exec(file)?.[1];
 const isIn = (file, places) => places.some((place) => file.startsWith(place));
 const lineOf = (text, index) => text.slice(0, index).split('\n').length;
 /** Removes comments, but keeps the line numbers. */
 const withoutComments = (text) =>
   text.replace(/\/\*[\s\S]*?\*\//g, (comment) => comment.replace(/[^\n]/g, ' ')).replace(/(^|[^:'"`])\/\/.*$/gm, '$1');
+
+/** Returns the folder of a file in its order, and the number of its step. Undefined if it has no place. */
+function placeOf(file) {
+  const top = folderOf(file);
+  for (const [step, folders] of ORDERS[top]?.entries() ?? []) {
+    const folder = folders.find((one) => file.startsWith(`${top}/${one}/`));
+    if (folder !== undefined) return { folder, step };
+  }
+  return undefined;
+}
+
+function checkEntries(folder) {
+  if (!existsSync(join(root, folder))) return;
+  const entries = readdirSync(join(root, folder), { withFileTypes: true }).filter(({ name }) => !name.startsWith('.'));
+  const max = OTHER_ENTRIES_MAX[folder] ?? ENTRIES_MAX;
+  if (entries.length > max) problems.push(`${folder}  has ${entries.length} entries, and may have ${max}: group them by subject`);
+  else if (max > ENTRIES_MAX && entries.length < max)
+    problems.push(`${folder}  has only ${entries.length} entries now: lower its limit in scripts/folders.mjs`);
+  for (const entry of entries) if (entry.isDirectory()) checkEntries(`${folder}/${entry.name}`);
+}
 
 function checkPackage(file, line, target) {
   const pure = PURE_PACKAGES[folderOf(file)];
@@ -134,7 +144,7 @@ function checkPackage(file, line, target) {
       complain(file, line, `law 6: the client runs in browsers, and must not import ${target}`);
   } else if (target.startsWith('protobufjs')) {
     if (file.startsWith('src/') && !PROTO_FILES.test(file))
-      complain(file, line, `law 1: only src/core/proto*.ts may import ${target}`);
+      complain(file, line, `law 1: only src/core/data/proto may import ${target}`);
   } else if (pure !== undefined && !pure.includes(target)) {
     complain(file, line, `law 1: ${folderOf(file)} must not import ${target}`);
   } else if (folderOf(file) !== undefined && OUTSIDE_PACKAGES.test(target) && !isIn(file, OUTSIDE_ADAPTERS)) {
@@ -169,11 +179,12 @@ function checkFile(file, line, target, isTypes) {
   } else if (FOLDERS.indexOf(targetFolder) > FOLDERS.indexOf(folder)) {
     complain(file, line, `law 6: ${folder} must not import ${targetFolder}`);
   }
-  const [from, to] = [actorsFolderOf(file), actorsFolderOf(target)];
-  if (ACTORS.includes(from) && ACTORS.indexOf(to) > ACTORS.indexOf(from))
-    complain(file, line, `law 6: actors/${from} must not import actors/${to}, which is above it`);
+  const from = placeOf(file);
+  const to = placeOf(target);
+  if (folder === targetFolder && to?.step > from?.step)
+    complain(file, line, `law 6: ${from.folder} must not import ${to.folder}, which is above it in ${folder}`);
   if (isIn(file, QUERY_FOLDERS) && BEHIND_READER.test(target))
-    complain(file, line, `law 6: actors/${from} must read through actors/query/reader/reader.ts, not ${target}`);
+    complain(file, line, `law 6: a query must read through actors/query/reader/reader.ts, not ${target}`);
   if (!isTypes && target.startsWith('src/actors/transports/') && !isIn(file, OUTSIDE_ADAPTERS))
     complain(file, line, `law 4: only cli and scenarios/engine/live may create ${target}`);
 }
@@ -228,16 +239,13 @@ for (const folder of ['src', 'scenarios', 'web']) {
     const file = relative(root, path).split(sep).join('/');
     const text = withoutComments(readFileSync(path, 'utf8'));
     files++;
-    if (file.startsWith('src/actors/') && !ACTORS.includes(actorsFolderOf(file)))
-      complain(
-        file,
-        1,
-        'law 6: its folder has no place in the order of src/actors; add it to ACTORS in scripts/walls.mjs',
-      );
+    if (folderOf(file) in ORDERS && placeOf(file) === undefined)
+      complain(file, 1, `law 6: its folder has no place in the order of ${folderOf(file)}; add it to scripts/folders.mjs`);
     checkImports(file, text);
     checkLines(file, text);
   }
 }
+COUNTED.forEach(checkEntries);
 for (const problem of problems) console.error(problem);
 console.error(
   problems.length === 0 ? `imports: checked ${files} files, no problems` : `imports: ${problems.length} problems`,
