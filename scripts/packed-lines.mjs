@@ -12,7 +12,9 @@ const FOLDERS = ['bench', 'lab', 'scenarios', 'scripts', 'src', 'test', 'web'];
 
 /** Blanks comments and quoted texts, but keeps the line numbers. */
 const codeOf = (text) =>
-  text.replace(/\/\*[\s\S]*?\*\/|\/\/.*|'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"/g, (found) => found.replace(/[^\n]/g, '_'));
+  text.replace(/\/\*[\s\S]*?\*\/|\/\/.*|'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"/g, (found) =>
+    found.replace(/[^\n]/g, '_'),
+  );
 
 /** Returns the index after the bracket that closes the one at `from`. */
 function endOfList(code, from) {

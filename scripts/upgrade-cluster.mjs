@@ -25,7 +25,8 @@ const FIRST_AGENT = 'first-release';
 const isSameSet = (one, other) => one.toSorted().join() === other.toSorted().join();
 const getJson = async (address, path) => (await fetch(`http://${address}${path}`)).json();
 
-const formatsOf = async (program) => (await import(placeIn(program, 'dist/src/core/features/control/features.js'))).FEATURES;
+const formatsOf = async (program) =>
+  (await import(placeIn(program, 'dist/src/core/features/control/features.js'))).FEATURES;
 
 async function createCluster(work, old) {
   const readByOld = await formatsOf(old);

@@ -22,7 +22,12 @@ const root = resolve(process.argv[2] ?? dirname(dirname(fileURLToPath(import.met
 /** The folders in order. Each may import itself and those before it. */
 const FOLDERS = ['src/core', 'src/machines', 'src/streams', 'src/actors', 'scenarios', 'src/cli'];
 /** These folders get their data from the reader, and do not know where it is kept. */
-const QUERY_FOLDERS = ['src/actors/query/queries/', 'src/actors/query/explain/', 'src/actors/query/promql/', 'src/actors/alerts/'];
+const QUERY_FOLDERS = [
+  'src/actors/query/queries/',
+  'src/actors/query/explain/',
+  'src/actors/query/promql/',
+  'src/actors/alerts/',
+];
 const BEHIND_READER = /^src\/actors\/\w+\/(?:history|redis|pool|shard\/window|reader(?!\/reader\.ts))\//;
 const WINDOW = /[sS]hard\??\.window\b|\bwindow\??\.(?:read|series|schemas|newest|hosts)\b/;
 /** The pages may import this file with `import type`, which leaves nothing in their bundle. */
@@ -129,7 +134,8 @@ function checkEntries(folder) {
   if (!existsSync(join(root, folder))) return;
   const entries = readdirSync(join(root, folder), { withFileTypes: true }).filter(({ name }) => !name.startsWith('.'));
   const max = OTHER_ENTRIES_MAX[folder] ?? ENTRIES_MAX;
-  if (entries.length > max) problems.push(`${folder}  has ${entries.length} entries, and may have ${max}: group them by subject`);
+  if (entries.length > max)
+    problems.push(`${folder}  has ${entries.length} entries, and may have ${max}: group them by subject`);
   else if (max > ENTRIES_MAX && entries.length < max)
     problems.push(`${folder}  has only ${entries.length} entries now: lower its limit in scripts/folders.mjs`);
   for (const entry of entries) if (entry.isDirectory()) checkEntries(`${folder}/${entry.name}`);
@@ -173,7 +179,8 @@ function checkFile(file, line, target, isTypes) {
   if (folder === undefined || target.startsWith('gen/services/')) return;
   const targetFolder = folderOf(target);
   if (target.startsWith('gen/')) {
-    if (!PROTO_FILES.test(file)) complain(file, line, `law 6: import generated messages from src/core/data/proto/proto.ts`);
+    if (!PROTO_FILES.test(file))
+      complain(file, line, `law 6: import generated messages from src/core/data/proto/proto.ts`);
   } else if (targetFolder === undefined) {
     complain(file, line, `law 6: ${folder} must not import ${target}`);
   } else if (FOLDERS.indexOf(targetFolder) > FOLDERS.indexOf(folder)) {
@@ -240,7 +247,11 @@ for (const folder of ['src', 'scenarios', 'web']) {
     const text = withoutComments(readFileSync(path, 'utf8'));
     files++;
     if (folderOf(file) in ORDERS && placeOf(file) === undefined)
-      complain(file, 1, `law 6: its folder has no place in the order of ${folderOf(file)}; add it to scripts/folders.mjs`);
+      complain(
+        file,
+        1,
+        `law 6: its folder has no place in the order of ${folderOf(file)}; add it to scripts/folders.mjs`,
+      );
     checkImports(file, text);
     checkLines(file, text);
   }

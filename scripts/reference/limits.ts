@@ -44,7 +44,10 @@ function rowsOf(section: string, values: unknown, comments: ReadonlyMap<string, 
 }
 
 export function limitsPage(): string {
-  const files = [...readdirSync('src/core/base/limits').map((name) => `src/core/base/limits/${name}`), 'src/core/base/limits.ts'];
+  const files = [
+    ...readdirSync('src/core/base/limits').map((name) => `src/core/base/limits/${name}`),
+    'src/core/base/limits.ts',
+  ];
   const comments = new Map(
     files.flatMap((file) => [...commentsIn(file)]).map(([path, text]) => [path.replace(/^limits\./, ''), text]),
   );
@@ -54,16 +57,20 @@ export function limitsPage(): string {
     ...[min, max, defaultValue].map(String),
     prose(description),
   ]);
-  return page('Limits', 'src/core/base/limits.ts, src/core/base/limits and src/actors/cluster/control/cluster-config.ts', [
-    'These are the sizes, counts and timeouts of the program. Only the [settings](#settings) and some [flags](flags.md) change them.',
-    sections.map(([name]) => `[${name}](#${name.toLowerCase()})`).join(' · '),
-    '## Settings',
-    '`vedette cluster config set KEY=NUMBER` [changes them](../operations.md#changing-the-configuration) for the whole cluster.',
-    table(['key', 'from', 'to', 'default', 'meaning'], settings),
-    ...sections.flatMap(([name, values]) => [
-      `## ${name}`,
-      prose(comments.get(name) ?? ''),
-      table(['limit', 'meaning'], rowsOf(name, values, comments)),
-    ]),
-  ]);
+  return page(
+    'Limits',
+    'src/core/base/limits.ts, src/core/base/limits and src/actors/cluster/control/cluster-config.ts',
+    [
+      'These are the sizes, counts and timeouts of the program. Only the [settings](#settings) and some [flags](flags.md) change them.',
+      sections.map(([name]) => `[${name}](#${name.toLowerCase()})`).join(' · '),
+      '## Settings',
+      '`vedette cluster config set KEY=NUMBER` [changes them](../operations.md#changing-the-configuration) for the whole cluster.',
+      table(['key', 'from', 'to', 'default', 'meaning'], settings),
+      ...sections.flatMap(([name, values]) => [
+        `## ${name}`,
+        prose(comments.get(name) ?? ''),
+        table(['limit', 'meaning'], rowsOf(name, values, comments)),
+      ]),
+    ],
+  );
 }

@@ -15,7 +15,9 @@ export function writeForwarders(ending) {
   const texts = new Map();
   for (const { from, to } of readMoves()) {
     if (!fs.existsSync(join(root, `${to}.ts`)))
-      throw new Error(`scripts/moved-modules.txt names ${to}.ts, which does not exist. Write its new place, or remove it.`);
+      throw new Error(
+        `scripts/moved-modules.txt names ${to}.ts, which does not exist. Write its new place, or remove it.`,
+      );
     const old = join(root, 'dist', from + ending);
     const moved = join(root, 'dist', to + ending);
     if (fs.existsSync(moved)) texts.set(old, (texts.get(old) ?? '') + exportsOf(old, moved));

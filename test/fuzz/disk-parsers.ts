@@ -84,7 +84,13 @@ import { RedisRefusals } from '../../src/core/host/services/redis-refusals.ts';
 import { parseServiceSettings } from '../../src/core/host/services/settings.ts';
 import { parseStorageUrl } from '../../src/core/base/net/storage-url.ts';
 import { parseDomain } from '../../src/cli/manage/access/domain.ts';
-import { parseAddresses, parseDuration, parseHostNames, parsePeers, parseSize } from '../../src/core/base/text/units.ts';
+import {
+  parseAddresses,
+  parseDuration,
+  parseHostNames,
+  parsePeers,
+  parseSize,
+} from '../../src/core/base/text/units.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { createVirtualClock } from '../../src/streams/time/virtual-clock.ts';
 import { parseTemplate } from '../../src/core/features/templates/parse.ts';

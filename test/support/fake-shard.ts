@@ -7,7 +7,14 @@ import { createHotWindow } from '../../src/actors/cluster/shard/window/hot-windo
 import { createWindowBudget } from '../../src/actors/cluster/shard/window/window-budget.ts';
 import type { Shard } from '../../src/actors/cluster/shard/shard.ts';
 import { schemaOf } from '../../src/actors/cluster/shard/schemas.ts';
-import type { AppliedEntry, HostRecord, HostRows, HostState, Schema, SeriesDefinition } from '../../src/core/data/model/frame.ts';
+import type {
+  AppliedEntry,
+  HostRecord,
+  HostRows,
+  HostState,
+  Schema,
+  SeriesDefinition,
+} from '../../src/core/data/model/frame.ts';
 import {
   type BrokerId,
   type HostId,

@@ -2,7 +2,11 @@
 import { blockTools } from '../../src/actors/storage/history/blocks/node-tools.ts';
 import { createHistoryStore, type HistoryStorePorts } from '../../src/actors/storage/history/create-history-store.ts';
 import { createEngine } from '../../src/actors/storage/history/engine/engine.ts';
-import { createEngineClient, type EngineClient, type EngineProcesses } from '../../src/actors/storage/history/engine/engine-client.ts';
+import {
+  createEngineClient,
+  type EngineClient,
+  type EngineProcesses,
+} from '../../src/actors/storage/history/engine/engine-client.ts';
 import type { HistoryEngine } from '../../src/actors/storage/history/engine/history-engine.ts';
 import type { HistorySamples, HistoryStore } from '../../src/actors/storage/history/history-store.ts';
 import { createNodeDisk } from '../../src/actors/base/stores/disk/node-disk.ts';

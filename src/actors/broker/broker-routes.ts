@@ -11,7 +11,12 @@ import type { Clock } from '../../streams/time/clock.ts';
 import { accessRoutes } from '../cluster/access/access-routes.ts';
 import { changeTexts } from '../cluster/access/change-text.ts';
 import { changed, reply, type Route } from '../base/api/http-route.ts';
-import { type AskMachines, answerMachines, concernsAgents, gatherMachines } from '../base/inspector/machine-questions.ts';
+import {
+  type AskMachines,
+  answerMachines,
+  concernsAgents,
+  gatherMachines,
+} from '../base/inspector/machine-questions.ts';
 import { machineRoutes } from '../base/inspector/machine-routes.ts';
 import { annotationRoutes } from '../features/annotations/annotation-routes.ts';
 import { dashboardRoutes } from '../features/saved-dashboards/dashboard-routes.ts';

@@ -2,7 +2,13 @@
 // so that a broker that starts with a wrong clock notices it, and tells the operator when the clock is in doubt.
 import type { Millis } from '../../core/base/ids.ts';
 import { limits } from '../../core/base/limits.ts';
-import { advanceTrusted, rangeBetween, type TimeRange, trustedAt, type TrustedTime } from '../../core/base/trusted-time.ts';
+import {
+  advanceTrusted,
+  rangeBetween,
+  type TimeRange,
+  trustedAt,
+  type TrustedTime,
+} from '../../core/base/trusted-time.ts';
 import { ageText, HOUR_MS } from '../../core/base/text/units.ts';
 import type { Clock } from '../../streams/time/clock.ts';
 import { alignedDelay, repeat } from '../../streams/time/repeat.ts';

@@ -1,7 +1,13 @@
 // The routes for the dashboard's own metrics and readiness.
 import { describeError } from '../../core/base/errors.ts';
 import { reply, type Route } from '../base/api/http-route.ts';
-import { histogramText, type Metric, metricsText, type ProcessFigures, processMetrics } from '../base/api/metrics-text.ts';
+import {
+  histogramText,
+  type Metric,
+  metricsText,
+  type ProcessFigures,
+  processMetrics,
+} from '../base/api/metrics-text.ts';
 import type { BrokerPool, KnownBroker } from './brokers/broker-pool.ts';
 import type { FetchJson } from './cluster-routes.ts';
 import { dashboardRoute } from '../base/api/route.ts';

@@ -3,7 +3,12 @@
 import { resolve } from 'node:path';
 import { type DuckDBConnection, StatementType } from '@duckdb/node-api';
 import { blockTools } from '../../actors/storage/history/blocks/node-tools.ts';
-import { type ListedFile, type ListedShard, listFiles, withSize } from '../../actors/storage/history/files/listed-files.ts';
+import {
+  type ListedFile,
+  type ListedShard,
+  listFiles,
+  withSize,
+} from '../../actors/storage/history/files/listed-files.ts';
 import { blockRows, openBlocks } from '../../actors/storage/history/parquet/block-views.ts';
 import { openDatabase, pathAsGlob, quoted } from '../../actors/storage/history/parquet/database.ts';
 import { exactRows } from '../../actors/storage/history/parquet/short-values.ts';

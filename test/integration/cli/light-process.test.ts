@@ -30,7 +30,8 @@ function sourcesOf(...args: string[]): string {
 test('the list of commands loads none of them, and an agent loads no code of a broker', () => {
   const [help, agent] = [sourcesOf('--help'), sourcesOf('agent', '--help')];
   assert.match(help, 'src/cli/summaries.ts');
-  for (const part of ['cli/ask/hosts.ts', 'cli/run/broker/broker.ts', 'grpc-js', 'gen/proto']) assert.not.match(help, part);
+  for (const part of ['cli/ask/hosts.ts', 'cli/run/broker/broker.ts', 'grpc-js', 'gen/proto'])
+    assert.not.match(help, part);
   assert.match(agent, 'src/cli/run/agent/agent.ts');
   for (const part of ['actors/cluster/raft/', 'node_modules/zod/', 're2js', 'lezer']) assert.not.match(agent, part);
 });

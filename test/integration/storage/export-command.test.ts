@@ -4,7 +4,15 @@ import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { HOUR_MS } from '../../../src/core/base/text/units.ts';
-import { catchUp, countParquet, filesBelow, openHistory, PART, START, storeParts } from '../../support/filled-history.ts';
+import {
+  catchUp,
+  countParquet,
+  filesBelow,
+  openHistory,
+  PART,
+  START,
+  storeParts,
+} from '../../support/filled-history.ts';
 import { writingParquet } from '../../support/old-parquet.ts';
 import { FOREVER } from '../../support/open-store.ts';
 import { tempDirectory } from '../../support/temp.ts';

@@ -4,7 +4,11 @@ import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { HISTORY_LEVELS, type HistoryLevel, type HistoryStore } from '../../../src/actors/storage/history/history-store.ts';
+import {
+  HISTORY_LEVELS,
+  type HistoryLevel,
+  type HistoryStore,
+} from '../../../src/actors/storage/history/history-store.ts';
 import type { Disk } from '../../../src/actors/base/stores/disk/disk.ts';
 import { createNodeDisk } from '../../../src/actors/base/stores/disk/node-disk.ts';
 import { parseFunction } from '../../../src/core/data/compute/functions.ts';

@@ -5,7 +5,11 @@ import { suite } from 'uvu';
 import { startGroupScraper } from '../../../scenarios/engine/run/scraped.ts';
 import { createMemoryDisk } from '../../../scenarios/engine/world/memory-disk.ts';
 import type { World } from '../../../scenarios/engine/world/world.ts';
-import { type Sharing, type TargetSyncPorts, withTargetSync } from '../../../src/actors/agent/watch/scrape/target-sync.ts';
+import {
+  type Sharing,
+  type TargetSyncPorts,
+  withTargetSync,
+} from '../../../src/actors/agent/watch/scrape/target-sync.ts';
 import type { Json } from '../../../src/actors/base/api/table/json.ts';
 import { openQueue } from '../../../src/actors/base/stores/queue/queue.ts';
 import { crc32c } from '../../../src/core/base/crc32c.ts';

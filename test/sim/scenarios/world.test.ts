@@ -3,7 +3,12 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createLatency } from '../../../scenarios/engine/sim/storage/latency.ts';
 import { createNetwork, type LinkFault } from '../../../scenarios/engine/sim/network.ts';
-import { type DiskOptions, drawOptions, faultKinds, type NetworkOptions } from '../../../scenarios/engine/sim/options.ts';
+import {
+  type DiskOptions,
+  drawOptions,
+  faultKinds,
+  type NetworkOptions,
+} from '../../../scenarios/engine/sim/options.ts';
 import { parseSeeds } from '../../../scenarios/engine/sim/report.ts';
 import { type LinkChange, plainLink } from '../../../scenarios/engine/sim/schedule.ts';
 import { createSimDisk } from '../../../scenarios/engine/sim/storage/sim-disk.ts';

@@ -2,7 +2,11 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type Answer, type Served, watchCertificates } from '../../../src/actors/agent/watch/certificates/watch-certificates.ts';
+import {
+  type Answer,
+  type Served,
+  watchCertificates,
+} from '../../../src/actors/agent/watch/certificates/watch-certificates.ts';
 import { followWebServers } from '../../../src/actors/agent/watch/certificates/web-servers.ts';
 import { watchNetworks } from '../../../src/actors/agent/watch/connections/networks.ts';
 import { watchListeners } from '../../../src/actors/agent/watch/connections/watch-listeners.ts';

@@ -7,7 +7,11 @@ import * as assert from 'uvu/assert';
 import type { Collector } from '../../../src/actors/agent/collector.ts';
 import { counterFileAt } from '../../../src/actors/agent/watch/host/counter-file.ts';
 import { checkHostRoot } from '../../../src/actors/agent/watch/host/host-root.ts';
-import { createShellReads, createThreadReads, type IsolatedReads } from '../../../src/actors/base/stores/disk/isolated-reads.ts';
+import {
+  createShellReads,
+  createThreadReads,
+  type IsolatedReads,
+} from '../../../src/actors/base/stores/disk/isolated-reads.ts';
 import { parseMdstat } from '../../../src/core/data/linux/arrays.ts';
 import { collectorOf, fakeHost, NOW, STAT, systemctlWith, valuesBySeries } from '../../support/fake-host.ts';
 import { tempDirectory } from '../../support/temp.ts';

@@ -6,7 +6,11 @@ import { createEvaluator } from '../../../src/actors/alerts/judge/evaluator.ts';
 import type { Evidence } from '../../../src/actors/alerts/judge/evidence.ts';
 import { parseRule } from '../../../src/core/alerts/rules/rule.ts';
 import { parseSilence, type Silence } from '../../../src/core/alerts/send/silence.ts';
-import { type ControlChange, createControlState, encodeControlEntry } from '../../../src/core/features/control/control-state.ts';
+import {
+  type ControlChange,
+  createControlState,
+  encodeControlEntry,
+} from '../../../src/core/features/control/control-state.ts';
 import type { BrokerId } from '../../../src/core/base/ids.ts';
 import { type ClockView, createClockView } from '../../../src/streams/time/clock-view.ts';
 import { createInspector } from '../../../src/streams/charts/inspector.ts';

@@ -11,7 +11,11 @@ import { builtInRules } from '../../../src/core/alerts/rules/built-in.ts';
 import { createDispatch } from '../../../src/core/alerts/send/dispatch.ts';
 import type { NotifiedAlert } from '../../../src/core/alerts/messages/notification.ts';
 import { parseReceiver } from '../../../src/core/alerts/receivers/parse-receiver.ts';
-import { type ControlChange, createControlState, encodeControlEntry } from '../../../src/core/features/control/control-state.ts';
+import {
+  type ControlChange,
+  createControlState,
+  encodeControlEntry,
+} from '../../../src/core/features/control/control-state.ts';
 import { createInspector } from '../../../src/streams/charts/inspector.ts';
 import { createRandom } from '../../../src/streams/random.ts';
 import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';

@@ -1,7 +1,11 @@
 // Processes that die, refuse to start, or do not stop, on a virtual clock.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type ChildExit, type ChildProcesses, createSupervisor } from '../../../src/actors/base/processes/supervisor.ts';
+import {
+  type ChildExit,
+  type ChildProcesses,
+  createSupervisor,
+} from '../../../src/actors/base/processes/supervisor.ts';
 import { createInspector } from '../../../src/streams/charts/inspector.ts';
 import { createRandom } from '../../../src/streams/random.ts';
 import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';

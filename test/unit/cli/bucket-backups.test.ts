@@ -9,7 +9,14 @@ import * as assert from 'uvu/assert';
 import { crc32c } from '../../../src/actors/base/stores/native-functions.ts';
 import { openBucket } from '../../../src/actors/transports/s3/bucket.ts';
 import { accessOf, parseCredentials } from '../../../src/cli/manage/backup/bucket/access.ts';
-import { claim, listsIn, type Owner, pieceKey, readList, readObject } from '../../../src/cli/manage/backup/bucket/archive.ts';
+import {
+  claim,
+  listsIn,
+  type Owner,
+  pieceKey,
+  readList,
+  readObject,
+} from '../../../src/cli/manage/backup/bucket/archive.ts';
 import { createCipher } from '../../../src/cli/manage/backup/bucket/cipher.ts';
 import { newestBackups } from '../../../src/cli/manage/backup/bucket/download.ts';
 import { pruneBucket } from '../../../src/cli/manage/backup/bucket/prune.ts';

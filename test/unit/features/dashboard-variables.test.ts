@@ -2,7 +2,13 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Variable } from '../../../src/core/features/saved-dashboards/model.ts';
-import { ALL, chosenOf, fillMacros, fillVariables, variablesIn } from '../../../src/core/features/saved-dashboards/variables.ts';
+import {
+  ALL,
+  chosenOf,
+  fillMacros,
+  fillVariables,
+  variablesIn,
+} from '../../../src/core/features/saved-dashboards/variables.ts';
 
 const options = [{ value: 'a.b:80', text: 'First' }, { value: 'c' }];
 const fill = (text: string, selected: string[], fields: Partial<Variable> = {}, as: 'query' | 'text' = 'query') =>

@@ -3,7 +3,18 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { translateDashboard } from '../../../src/core/features/saved-dashboards/grafana/translate.ts';
 import { finish } from '../../../src/core/base/work.ts';
-import { dataQuery, element, grid, item, kind, list, repeat, rows, tabs, V2_DASHBOARD } from '../../support/grafana-v2.ts';
+import {
+  dataQuery,
+  element,
+  grid,
+  item,
+  kind,
+  list,
+  repeat,
+  rows,
+  tabs,
+  V2_DASHBOARD,
+} from '../../support/grafana-v2.ts';
 
 const translate = (json: object) => finish(translateDashboard(json));
 const alone = (a: object, variables: object[] = []) => translate({ elements: { a }, layout: grid('a'), variables });

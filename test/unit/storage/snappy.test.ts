@@ -1,7 +1,10 @@
 import { strict as assert } from 'node:assert';
 import SnappyJS from 'snappyjs';
 import { test } from 'uvu';
-import { expandSnappy as nativeExpandSnappy, nativeCompressSnappy } from '../../../src/actors/base/stores/native-functions.ts';
+import {
+  expandSnappy as nativeExpandSnappy,
+  nativeCompressSnappy,
+} from '../../../src/actors/base/stores/native-functions.ts';
 import { expandSnappy, uncompressSnappy } from '../../../src/core/data/protocols/snappy.ts';
 import { createRandom } from '../../../src/streams/random.ts';
 

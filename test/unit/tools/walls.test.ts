@@ -61,7 +61,12 @@ const violations: [what: string, file: string, text: string, law: RegExp][] = [
   ['core reads the environment', 'src/core/base/c.ts', "const x = process.env['X'];", /law 1/],
   ['a machine writes', 'src/machines/m.ts', "console.log('x');", /law 1/],
   ['a machine waits', 'src/machines/m.ts', 'const x = async () => {};', /law 1/],
-  ['protobufjs in core', 'src/core/data/cluster/placement.ts', "import protobuf from 'protobufjs/minimal.js';", /law 1/],
+  [
+    'protobufjs in core',
+    'src/core/data/cluster/placement.ts',
+    "import protobuf from 'protobufjs/minimal.js';",
+    /law 1/,
+  ],
   [
     'generated messages past their door',
     'src/actors/agent/a.ts',

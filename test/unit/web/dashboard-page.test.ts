@@ -5,7 +5,14 @@ import type { Panel, Variable } from '../../../src/core/features/saved-dashboard
 import { listText, questionOf, readList } from '../../../src/core/features/saved-dashboards/variable-syntax.ts';
 import { ALL, chosenOf } from '../../../src/core/features/saved-dashboards/variables.ts';
 import { fillPanel, withKind, withQueries } from '../../../web/src/pages/dashboards/fill-panel.ts';
-import { added, closeGaps, moved, placeOfCopy, replaced, sectionsOf } from '../../../web/src/pages/dashboards/layout.ts';
+import {
+  added,
+  closeGaps,
+  moved,
+  placeOfCopy,
+  replaced,
+  sectionsOf,
+} from '../../../web/src/pages/dashboards/layout.ts';
 import {
   existing,
   inOrderOfUse,

@@ -1,5 +1,10 @@
 // The time range of a panel that has a `window` or a `shift`. Days, weeks and months are those of the browser.
-import { type CalendarUnit, isNoTime, type TimeSpan, timeSpanOf } from '../../../src/core/features/saved-dashboards/time-span.ts';
+import {
+  type CalendarUnit,
+  isNoTime,
+  type TimeSpan,
+  timeSpanOf,
+} from '../../../src/core/features/saved-dashboards/time-span.ts';
 import type { Range, TimeView } from '../charts/time-view.ts';
 import { dayAndTime, spanText } from '../parts/format.ts';
 import type { PanelSettings } from './panel-spec.ts';

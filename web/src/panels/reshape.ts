@@ -1,6 +1,11 @@
 // The transformations that turn tables, filter their rows, or take settings from them. They give what they give in Grafana.
 import { cached } from '../../../src/core/base/cached.ts';
-import type { Condition, Look, TakenSetting, Transformation } from '../../../src/core/features/saved-dashboards/model.ts';
+import type {
+  Condition,
+  Look,
+  TakenSetting,
+  Transformation,
+} from '../../../src/core/features/saved-dashboards/model.ts';
 import { unitFromGrafana } from '../../../src/core/features/saved-dashboards/units.ts';
 import { type Cell, type Column, column, type Frame, isCalled, lengthOf, rowsOf, withRows } from './frames.ts';
 import { patternOf } from './look.ts';

@@ -3,7 +3,13 @@
 // Invariant: an alert is recorded and sent without it. The work fits into the time for which a message waits for more alerts anyway, and
 // the notifier adds at most `waitMs`.
 import { type AgreedAlert, alertId, explanationToProto } from '../../../core/alerts/alert-log.ts';
-import { explanationOf, isExplainable, questionAbout, withChange, withWaits } from '../../../core/alerts/causes/explanation.ts';
+import {
+  explanationOf,
+  isExplainable,
+  questionAbout,
+  withChange,
+  withWaits,
+} from '../../../core/alerts/causes/explanation.ts';
 import { changeSourcesOf, concernedHost, recentChangeText } from '../../../core/alerts/causes/recent-change.ts';
 import type { Rule } from '../../../core/alerts/rules/rule.ts';
 import { cached } from '../../../core/base/cached.ts';

@@ -1,7 +1,12 @@
 // Gives alerts their ties and prospects (core/alerts/inhibitions), from what only the leader knows: the hosts, and the votes about checks.
 import type { AgreedAlert, Ties } from '../../../core/alerts/alert-log.ts';
 import type { Dispatch } from '../../../core/alerts/send/dispatch.ts';
-import { indexProspects, type Outlook, type Prospects, prospectsOf } from '../../../core/alerts/inhibitions/prospects.ts';
+import {
+  indexProspects,
+  type Outlook,
+  type Prospects,
+  prospectsOf,
+} from '../../../core/alerts/inhibitions/prospects.ts';
 import { NO_TIES, type Surroundings, tiesOf } from '../../../core/alerts/inhibitions/ties.ts';
 import type { Traffic } from '../../../core/alerts/inhibitions/traffic.ts';
 import type { Selectable } from '../../../core/alerts/send/selection.ts';

@@ -13,7 +13,14 @@ import { findLabel } from '../../../core/data/model/labels.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { CONTAINER_NAME, PROGRAM_NAME, UNIT_NAME } from '../../../core/data/model/program.ts';
 import { stepsBetween } from '../../../core/data/promql/samples.ts';
-import { type Fleet, followCheck, type Following, followProgram, type Hop, serverAt } from '../../../core/host/waits/follow.ts';
+import {
+  type Fleet,
+  followCheck,
+  type Following,
+  followProgram,
+  type Hop,
+  serverAt,
+} from '../../../core/host/waits/follow.ts';
 import { type HostWaits, hostWaitsOf, waitsQuery } from '../../../core/host/waits/host-waits.ts';
 import { describeChain } from '../../../core/host/waits/sentence.ts';
 import type { FoundWaits } from '../../../core/host/waits/waited.ts';

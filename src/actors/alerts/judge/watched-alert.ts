@@ -13,7 +13,13 @@ import { limits } from '../../../core/base/limits.ts';
 import { sameLabels, VERBATIM } from '../../../core/data/model/names.ts';
 import type { AlertContext } from '../context.ts';
 import { newSearch, type SourceSearch } from './evidence.ts';
-import { type AlertEvent, alertMachine, type AlertPhase, type AlertSnapshot, phaseOf } from '../../../machines/alert.ts';
+import {
+  type AlertEvent,
+  alertMachine,
+  type AlertPhase,
+  type AlertSnapshot,
+  phaseOf,
+} from '../../../machines/alert.ts';
 import { type EvidenceEvent, evidenceMachine, type EvidenceSnapshot } from '../../../machines/alert-evidence.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
 import { runMachine, type Running } from '../../../streams/charts/run-machine.ts';

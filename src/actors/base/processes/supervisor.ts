@@ -2,7 +2,11 @@
 import { Subject } from 'rxjs';
 import type { Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
-import { type ChildProcessEffect, type ChildProcessEvent, childProcessMachine } from '../../../machines/child-process.ts';
+import {
+  type ChildProcessEffect,
+  type ChildProcessEvent,
+  childProcessMachine,
+} from '../../../machines/child-process.ts';
 import type { Clock, Timer } from '../../../streams/time/clock.ts';
 import type { Inspector } from '../../../streams/charts/inspector.ts';
 import { statePaths } from '../../../streams/charts/transition.ts';

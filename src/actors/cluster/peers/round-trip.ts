@@ -6,7 +6,12 @@
 //   2. Samples halve every HALF_LIFE_INTERVALS. So the estimate comes back when the link does, or when the other broker is gone.
 import type { Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
-import { arrived, type FailureDetector, newDetector, secondLongestMs } from '../../../machines/raft/failure-detector.ts';
+import {
+  arrived,
+  type FailureDetector,
+  newDetector,
+  secondLongestMs,
+} from '../../../machines/raft/failure-detector.ts';
 
 export interface RoundTrip {
   /** The other broker has answered a heartbeat after this time. */

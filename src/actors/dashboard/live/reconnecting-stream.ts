@@ -3,7 +3,11 @@
 import type { Subscription } from 'rxjs';
 import { VedetteError } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
-import { type ViewerEffect, type ViewerEvent, viewerSubscriptionMachine } from '../../../machines/viewer-subscription.ts';
+import {
+  type ViewerEffect,
+  type ViewerEvent,
+  viewerSubscriptionMachine,
+} from '../../../machines/viewer-subscription.ts';
 import { nextTargetDelay } from '../../../streams/time/backoff.ts';
 import type { Clock, Timer } from '../../../streams/time/clock.ts';
 import type { Inspector } from '../../../streams/charts/inspector.ts';

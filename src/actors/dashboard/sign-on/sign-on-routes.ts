@@ -4,7 +4,15 @@ import { describeError, unavailable, VedetteError } from '../../../core/base/err
 import { providerKind, withdrawnRoles } from '../../../core/features/sign-on/provider.ts';
 import { PROXY_ISSUER, proxyLoginKind } from '../../../core/features/sign-on/proxy-login.ts';
 import { providerLineWarnings, proxyLineWarnings } from '../../../core/features/sign-on/role-lines.ts';
-import { lowerOf, type Member, memberOf, PERSON_ROLES, refusal, roleOf, withheld } from '../../../core/features/sign-on/roles.ts';
+import {
+  lowerOf,
+  type Member,
+  memberOf,
+  PERSON_ROLES,
+  refusal,
+  roleOf,
+  withheld,
+} from '../../../core/features/sign-on/roles.ts';
 import { countText, parseDuration, shortList } from '../../../core/base/text/units.ts';
 import { forEachConcurrently } from '../../../streams/concurrency.ts';
 import type { ClusterAccess } from '../../cluster/access/cluster-access.ts';

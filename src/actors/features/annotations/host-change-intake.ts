@@ -2,7 +2,12 @@
 //
 // Invariant: the changes of a broker wait in one queue, with those that record alerts. So only a few calls may be in it, and none waits.
 import { idStartOf } from '../../../core/features/annotations/annotation.ts';
-import { changeFromAgent, changesOfHost, hostChangeKind, idEndOf } from '../../../core/features/annotations/host-change.ts';
+import {
+  changeFromAgent,
+  changesOfHost,
+  hostChangeKind,
+  idEndOf,
+} from '../../../core/features/annotations/host-change.ts';
 import type { StoredChange } from '../../../core/features/annotations/host-change.ts';
 import { VedetteError } from '../../../core/base/errors.ts';
 import { parseReportedHostId } from '../../../core/base/ids.ts';

@@ -14,7 +14,12 @@ import {
   type ScheduledBackup,
   scheduledBackupKind,
 } from '../../../core/features/upkeep/reports.ts';
-import { type Completeness, type DocumentPorts, type DocumentStore, openStore } from '../../cluster/control/document-store.ts';
+import {
+  type Completeness,
+  type DocumentPorts,
+  type DocumentStore,
+  openStore,
+} from '../../cluster/control/document-store.ts';
 import { type OutagePorts, watchOutages } from './outage-watch.ts';
 
 export interface UpkeepState {

@@ -3,7 +3,12 @@
 // The work pauses, but stays on the main thread. Worker threads cannot read the series store, and their reductions have a cell for each pair
 // of a host and a series, which is far too many when every host has programs of its own.
 import { SERVICE_METRICS } from '../../../../gen/services/metrics.ts';
-import { BestChanges, type ChartedChange, type ExplainRequest, type FoundChanges } from '../../../core/features/explain/change.ts';
+import {
+  BestChanges,
+  type ChartedChange,
+  type ExplainRequest,
+  type FoundChanges,
+} from '../../../core/features/explain/change.ts';
 import { type Periods, periodsOf } from '../../../core/features/explain/change.ts';
 import { CommonLabels } from '../../../core/features/explain/common-labels.ts';
 import { HostSeries } from '../../../core/features/explain/host-series.ts';

@@ -7,7 +7,14 @@ import { type Detail, minutesAt, shareOf } from '../../../core/data/history/deta
 import type { Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { type Samples, timeOf } from '../../../core/data/promql/samples.ts';
-import { isInstant, noValues, type Selected, type Selection, selectSteps, spanOf } from '../../../core/data/promql/select.ts';
+import {
+  isInstant,
+  noValues,
+  type Selected,
+  type Selection,
+  selectSteps,
+  spanOf,
+} from '../../../core/data/promql/select.ts';
 import { MINUTE_MS } from '../../../core/base/text/units.ts';
 import type { Work } from '../../../core/base/work.ts';
 import type { SampleQuery, SummarizedSamples, TimeRange } from '../reader/reader.ts';

@@ -10,7 +10,11 @@ import type { ClusterId, Millis, ShardId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import type { vedette } from '../../../core/data/proto/proto.ts';
 import { sizeText } from '../../../core/base/text/units.ts';
-import { type SubscriptionEffect, type SubscriptionEvent, subscriptionMachine } from '../../../machines/subscription.ts';
+import {
+  type SubscriptionEffect,
+  type SubscriptionEvent,
+  subscriptionMachine,
+} from '../../../machines/subscription.ts';
 import { consume } from '../../../streams/channel.ts';
 import type { Clock, Timer } from '../../../streams/time/clock.ts';
 import type { Inspector } from '../../../streams/charts/inspector.ts';

@@ -1,6 +1,11 @@
 // The schemas that an agent has announced in its session, by the ids that it gave them.
 import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
-import { type AnnouncedSchema, checkSchema, type InternSchema, type RejectedFrame } from '../../../core/data/model/frame-check.ts';
+import {
+  type AnnouncedSchema,
+  checkSchema,
+  type InternSchema,
+  type RejectedFrame,
+} from '../../../core/data/model/frame-check.ts';
 import { limits } from '../../../core/base/limits.ts';
 import type { vedette } from '../../../core/data/proto/proto.ts';
 import { seriesBytes } from '../../../core/data/model/series-codec.ts';

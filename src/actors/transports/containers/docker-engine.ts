@@ -6,7 +6,13 @@ import { existsSync, lstatSync, statSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
 import type { Container } from '../../../core/host/containers/container.ts';
-import { EVENT_FILTERS, fieldOf, parseContainer, parseEvent, parseList } from '../../../core/host/containers/docker-api.ts';
+import {
+  EVENT_FILTERS,
+  fieldOf,
+  parseContainer,
+  parseEvent,
+  parseList,
+} from '../../../core/host/containers/docker-api.ts';
 import { findLacking, type SwarmState } from '../../../core/host/containers/swarm.ts';
 import { unavailable } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';

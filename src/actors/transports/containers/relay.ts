@@ -9,7 +9,12 @@ import { rmSync, statSync } from 'node:fs';
 import type { Server, ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
-import { type Container, type ContainerEvent, lastingName, type Listed } from '../../../core/host/containers/container.ts';
+import {
+  type Container,
+  type ContainerEvent,
+  lastingName,
+  type Listed,
+} from '../../../core/host/containers/container.ts';
 import type { SwarmState } from '../../../core/host/containers/swarm.ts';
 import { describeError, unavailable } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';

@@ -1,7 +1,13 @@
 // Reads configuration files.
 import { createRequire } from 'node:module';
 import type * as Yaml from 'yaml';
-import { findJsonComment, findMistake, type IsTyped, keepTexts, mistakeOf } from '../../../actors/base/stores/yaml-rules.ts';
+import {
+  findJsonComment,
+  findMistake,
+  type IsTyped,
+  keepTexts,
+  mistakeOf,
+} from '../../../actors/base/stores/yaml-rules.ts';
 import { describeError, invalidArgument } from '../../../core/base/errors.ts';
 
 /** A line as `vedette install` writes it: a name, and a word or a string in quotes. */

@@ -1,7 +1,13 @@
 // The actions of `vedette alerts` that check, store, print, test and delete rules.
 import { existsSync, statSync } from 'node:fs';
 import type { Json } from '../../../actors/base/api/table/json.ts';
-import { type Kind, isMissing, readSection, planFor, planChanges } from '../../../actors/features/provisioning/plan-changes.ts';
+import {
+  type Kind,
+  isMissing,
+  readSection,
+  planFor,
+  planChanges,
+} from '../../../actors/features/provisioning/plan-changes.ts';
 import { KINDS, type RuleFile, type Section } from '../../../actors/features/provisioning/rule-file.ts';
 import { askAbout, checkCurrent } from '../../../actors/features/provisioning/stored-documents.ts';
 import type { RuleJson } from '../../../core/alerts/rules/rule.ts';

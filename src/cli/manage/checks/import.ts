@@ -16,7 +16,12 @@ import { findBrokers } from '../../common/ask-brokers.ts';
 import type { Values } from '../../common/flags.ts';
 import { hint } from '../../common/process/process.ts';
 import { readTextFile } from '../../common/files/read-file.ts';
-import { checkCurrent, readList, storeDocument, warningsAbout } from '../../../actors/features/provisioning/stored-documents.ts';
+import {
+  checkCurrent,
+  readList,
+  storeDocument,
+  warningsAbout,
+} from '../../../actors/features/provisioning/stored-documents.ts';
 import { checkFormat } from './check-files.ts';
 
 /** Gives each monitor the field that it has in a backup. */

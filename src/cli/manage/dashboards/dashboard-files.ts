@@ -9,7 +9,12 @@ import { parse as parseYaml } from 'yaml';
 import { readDocuments } from '../../../actors/base/stores/yaml-documents.ts';
 import { dashboardKind } from '../../../core/features/saved-dashboards/dashboard.ts';
 import { isOfGrafana } from '../../../core/features/saved-dashboards/grafana/json.ts';
-import { countsOf, nameFrom, type Translation, translateDashboard } from '../../../core/features/saved-dashboards/grafana/translate.ts';
+import {
+  countsOf,
+  nameFrom,
+  type Translation,
+  translateDashboard,
+} from '../../../core/features/saved-dashboards/grafana/translate.ts';
 import type { Dashboard } from '../../../core/features/saved-dashboards/model.ts';
 import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
 import { isObject } from '../../../core/base/is-object.ts';

@@ -1,5 +1,12 @@
 // Prints what is watched, what is not, and the steps that mend it.
-import { type Covered, type Gap, gapsOf, hasGap, namesOfServices, WATCH_WORDS } from '../../../core/host/services/coverage.ts';
+import {
+  type Covered,
+  type Gap,
+  gapsOf,
+  hasGap,
+  namesOfServices,
+  WATCH_WORDS,
+} from '../../../core/host/services/coverage.ts';
 import { printableLines } from '../../common/print/printable.ts';
 
 export const gapTitle = ({ watch, services }: Gap): string => `${WATCH_WORDS[watch]}: ${namesOfServices(services)}`;

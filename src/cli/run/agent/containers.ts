@@ -1,6 +1,10 @@
 // Connects an agent to the container engines of its host.
 import type { AgentServices } from '../../../actors/agent/agent.ts';
-import { type ContainerPorts, type ContainerWatcher, watchEngines } from '../../../actors/agent/watch/containers/containers.ts';
+import {
+  type ContainerPorts,
+  type ContainerWatcher,
+  watchEngines,
+} from '../../../actors/agent/watch/containers/containers.ts';
 import { withUnwatched } from '../../../actors/agent/watch/containers/unwatched-services.ts';
 import { countUnwatched } from '../../../actors/agent/watch/containers/unwatched.ts';
 import { counterFileAt } from '../../../actors/agent/watch/host/counter-file.ts';

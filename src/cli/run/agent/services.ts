@@ -5,7 +5,11 @@ import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { KNOWN_SERVICES } from '../../../actors/agent/watch/services/known-services.ts';
 import type { RunningServicePorts } from '../../../actors/agent/watch/services/running-service.ts';
-import { type Services, type ServicesPorts, watchServices } from '../../../actors/agent/watch/services/watch-services.ts';
+import {
+  type Services,
+  type ServicesPorts,
+  watchServices,
+} from '../../../actors/agent/watch/services/watch-services.ts';
 import { packageRoot } from '../../../actors/base/stores/package-root.ts';
 import { ss } from '../../../actors/transports/host/systemd.ts';
 import { invalidArgument } from '../../../core/base/errors.ts';

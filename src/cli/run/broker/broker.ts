@@ -46,7 +46,14 @@ import { sizeHeapByLoad } from '../../common/process/heap-growth.ts';
 import { limitInlining } from '../../common/process/inlining.ts';
 import { noteRetention } from './last-retention.ts';
 import { say, warn } from '../../common/process/log.ts';
-import { announce, fail, processFigures, programVersion, randomName, stopSignal } from '../../common/process/process.ts';
+import {
+  announce,
+  fail,
+  processFigures,
+  programVersion,
+  randomName,
+  stopSignal,
+} from '../../common/process/process.ts';
 import { protectData } from '../../common/process/protect-data.ts';
 import { watchPauses } from './watch-pauses.ts';
 import { feedWatchdog } from '../../common/process/watchdog.ts';

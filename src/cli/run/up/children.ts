@@ -2,4 +2,6 @@
 import { fileURLToPath } from 'node:url';
 
 export const ownProgram = (): string =>
-  fileURLToPath(new URL(import.meta.url.endsWith('.ts') ? '../../main.ts' : '../../../../bundle/main.cjs', import.meta.url));
+  fileURLToPath(
+    new URL(import.meta.url.endsWith('.ts') ? '../../main.ts' : '../../../../bundle/main.cjs', import.meta.url),
+  );

@@ -36,7 +36,14 @@ import { passScrapeConfig, scrapeConfigFlags } from '../agent/scrape-config.ts';
 import { passServices, serviceFlags } from '../agent/services.ts';
 import { annotateFlag } from '../agent/host-changes.ts';
 import { allowedLogs, logsFlag } from '../agent/logs.ts';
-import { connectionsFlag, journalFlag, programsFlag, reportsPrograms, scrapeFlag, scrapeTargets } from '../agent/agent.ts';
+import {
+  connectionsFlag,
+  journalFlag,
+  programsFlag,
+  reportsPrograms,
+  scrapeFlag,
+  scrapeTargets,
+} from '../agent/agent.ts';
 import { announce, fail, hint, randomName, stopSignal } from '../../common/process/process.ts';
 import { ownProgram } from './children.ts';
 import { refusal } from '../../../actors/base/processes/supervisor.ts';

@@ -1,7 +1,12 @@
 // Names the change that has likely caused an alert. It must have touched the alert's thing, or one that this needs or waits for. And the alert
 // must have begun soon after it: otherwise the thing has worked in between.
 import { type Annotation, annotationKind, idStartOf, isAbout } from '../../features/annotations/annotation.ts';
-import { type ChangedThing, changesOfHost, changeText, type StoredChange } from '../../features/annotations/host-change.ts';
+import {
+  type ChangedThing,
+  changesOfHost,
+  changeText,
+  type StoredChange,
+} from '../../features/annotations/host-change.ts';
 import type { Documents } from '../../features/control/documents.ts';
 import { quoted } from '../../features/explain/sentences.ts';
 import type { Millis } from '../../base/ids.ts';

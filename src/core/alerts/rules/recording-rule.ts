@@ -3,12 +3,7 @@ import { builtInRules } from './built-in.ts';
 import { checkFields, labelsOf, textOf } from '../../base/fields.ts';
 import { NAMED_BY } from './host-rules.ts';
 import { metricsInQuery } from './parsed-query.ts';
-import {
-  checkLabelNames,
-  type PrometheusFields,
-  parsePrometheusFields,
-  prometheusJson,
-} from './prometheus-fields.ts';
+import { checkLabelNames, type PrometheusFields, parsePrometheusFields, prometheusJson } from './prometheus-fields.ts';
 import { checkPromql, checkRuleName, type Rule } from './rule.ts';
 import { documentKind } from '../../features/control/document-kind.ts';
 import { invalidArgument } from '../../base/errors.ts';

@@ -1,7 +1,14 @@
 // Puts changes into words. They say what changed, never what caused it. The names in them are users' text.
 import { DERIVED_FROM, isLikeAgents } from '../../data/host-figures/derived.ts';
 import { labelOf, VERBATIM } from '../../data/model/names.ts';
-import { CONTAINER_NAME, isOther, PROGRAM_CPU, PROGRAM_MEMORY, PROGRAM_NAME, placeName } from '../../data/model/program.ts';
+import {
+  CONTAINER_NAME,
+  isOther,
+  PROGRAM_CPU,
+  PROGRAM_MEMORY,
+  PROGRAM_NAME,
+  placeName,
+} from '../../data/model/program.ts';
 import { significant, sizeText } from '../../base/text/rounding.ts';
 import type { Change } from './change.ts';
 import { isProgram } from './programs.ts';

@@ -1,7 +1,12 @@
 // The keys of the configuration: which changes are valid, and how stored values are read.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { checkConfig, configFrom, configKeys, defaultConfig } from '../../../../src/actors/cluster/control/cluster-config.ts';
+import {
+  checkConfig,
+  configFrom,
+  configKeys,
+  defaultConfig,
+} from '../../../../src/actors/cluster/control/cluster-config.ts';
 import { VedetteError } from '../../../../src/core/base/errors.ts';
 
 const test = suite('cluster config');

@@ -3,7 +3,10 @@ import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
 import { createLatency } from '../../../../scenarios/engine/sim/storage/latency.ts';
 import { createSimDisk } from '../../../../scenarios/engine/sim/storage/sim-disk.ts';
-import { createGroupSnapshots, type GroupSnapshotsPorts } from '../../../../src/actors/cluster/raft/snapshots/group-snapshots.ts';
+import {
+  createGroupSnapshots,
+  type GroupSnapshotsPorts,
+} from '../../../../src/actors/cluster/raft/snapshots/group-snapshots.ts';
 import { openSnapshots, type SnapshotMeta } from '../../../../src/actors/base/stores/snapshots/snapshots.ts';
 import { crc32c } from '../../../../src/core/base/crc32c.ts';
 import { createRandom } from '../../../../src/streams/random.ts';

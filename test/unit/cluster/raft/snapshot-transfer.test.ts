@@ -4,7 +4,11 @@ import * as assert from 'uvu/assert';
 import { createSnapshotReceiver } from '../../../../src/actors/cluster/raft/snapshots/snapshot-receiver.ts';
 import { createSnapshotSender } from '../../../../src/actors/cluster/raft/snapshots/snapshot-sender.ts';
 import { encodeHeader } from '../../../../src/actors/base/stores/snapshots/header.ts';
-import { openSnapshots, type SnapshotMeta, type StoredSnapshot } from '../../../../src/actors/base/stores/snapshots/snapshots.ts';
+import {
+  openSnapshots,
+  type SnapshotMeta,
+  type StoredSnapshot,
+} from '../../../../src/actors/base/stores/snapshots/snapshots.ts';
 import { crc32c } from '../../../../src/core/base/crc32c.ts';
 import type { BrokerId, ClusterId, GroupId } from '../../../../src/core/base/ids.ts';
 import { createMemoryWirePair, type MemoryWirePair } from '../../../../src/streams/memory-wire.ts';

@@ -2,7 +2,13 @@
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
 import type { BrokerId } from '../../../../src/core/base/ids.ts';
-import { afterJoint, changeTo, type Configuration, isJoint, promoted } from '../../../../src/machines/raft/membership.ts';
+import {
+  afterJoint,
+  changeTo,
+  type Configuration,
+  isJoint,
+  promoted,
+} from '../../../../src/machines/raft/membership.ts';
 import { nextShardStep, type ShardSituation, type ShardStep } from '../../../../src/machines/shard-move.ts';
 import { fc } from '../../../support/fast-check.ts';
 

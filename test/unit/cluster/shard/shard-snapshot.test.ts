@@ -5,7 +5,11 @@ import * as assert from 'uvu/assert';
 import { createHorizon } from '../../../../src/actors/cluster/raft/horizon.ts';
 import { createHotWindow } from '../../../../src/actors/cluster/shard/window/hot-window.ts';
 import { createWindowBudget } from '../../../../src/actors/cluster/shard/window/window-budget.ts';
-import { createShardDecoder, encodeShard, type ShardParts } from '../../../../src/actors/cluster/shard/shard-snapshot.ts';
+import {
+  createShardDecoder,
+  encodeShard,
+  type ShardParts,
+} from '../../../../src/actors/cluster/shard/shard-snapshot.ts';
 import { schemaOf } from '../../../../src/actors/cluster/shard/schemas.ts';
 import type { HostRows, SeriesDefinition } from '../../../../src/core/data/model/frame.ts';
 import type { HostId } from '../../../../src/core/base/ids.ts';

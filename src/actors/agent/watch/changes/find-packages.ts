@@ -1,7 +1,12 @@
 // Finds the packages that dpkg or rpm has changed. Their lists are read only after their files have changed, and are not kept in memory.
 import { existsSync } from 'node:fs';
 import type { ChangedThing } from '../../../../core/features/annotations/host-change.ts';
-import { changedPackages, changeOfRun, parseDpkgStatus, parseRpmList } from '../../../../core/features/annotations/packages.ts';
+import {
+  changedPackages,
+  changeOfRun,
+  parseDpkgStatus,
+  parseRpmList,
+} from '../../../../core/features/annotations/packages.ts';
 import { RPM_FORMAT, runsOf, type Versions } from '../../../../core/features/annotations/packages.ts';
 import type { Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';

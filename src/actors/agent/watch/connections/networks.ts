@@ -8,7 +8,12 @@ import { limits } from '../../../../core/base/limits.ts';
 import { CONTAINER_NAME } from '../../../../core/data/model/program.ts';
 import { type Listener, parseListeners } from '../../../../core/host/services/listeners.ts';
 import type { Refusals } from '../../../../core/host/waits/gone.ts';
-import { isPath, type NetworkTables, parseTcpSockets, parseUnixSockets } from '../../../../core/host/waits/network-tables.ts';
+import {
+  isPath,
+  type NetworkTables,
+  parseTcpSockets,
+  parseUnixSockets,
+} from '../../../../core/host/waits/network-tables.ts';
 import { unlessBusy } from '../../../../streams/time/poll.ts';
 import { readStart } from '../host/tcp-table.ts';
 import { readEvery } from '../host/less-often.ts';

@@ -2,7 +2,12 @@
 //
 // Invariant: while the engine does not answer, the states of its containers are unknown and have no series. Their problems stay, so that no
 // alert ends for lack of news. They end only with an engine that is stopped, and disabled or removed.
-import { type Container, lastingName, type Runtime, SWARM_SERVICE } from '../../../../core/host/containers/container.ts';
+import {
+  type Container,
+  lastingName,
+  type Runtime,
+  SWARM_SERVICE,
+} from '../../../../core/host/containers/container.ts';
 import type { LackingService } from '../../../../core/host/containers/swarm.ts';
 import { createTracker, type Judged } from '../../../../core/host/containers/tracker.ts';
 import type { Millis } from '../../../../core/base/ids.ts';

@@ -2,7 +2,11 @@
 import { existsSync } from 'node:fs';
 import type { Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
-import { type ContainerCgroup, parseContainerCgroup, parseStatValue } from '../../../../core/data/linux/linux-containers.ts';
+import {
+  type ContainerCgroup,
+  parseContainerCgroup,
+  parseStatValue,
+} from '../../../../core/data/linux/linux-containers.ts';
 import { type ContainerNames, SHORT_ID } from './container-names.ts';
 import { directoriesIn, readNumber, readText } from './files.ts';
 

@@ -1,7 +1,12 @@
 // Reads the counters of disks and network interfaces, and their totals for the host.
 import { existsSync } from 'node:fs';
 import type { Millis } from '../../../../core/base/ids.ts';
-import { type InterfaceCounters, parseDiskstats, parseNetDev, type TimedDisk } from '../../../../core/data/linux/linux-proc.ts';
+import {
+  type InterfaceCounters,
+  parseDiskstats,
+  parseNetDev,
+  type TimedDisk,
+} from '../../../../core/data/linux/linux-proc.ts';
 import { type SteadyCounters, WRAP } from '../../../../core/data/linux/steady-counters.ts';
 import { readText } from './files.ts';
 import { countedDisks, countedInterfaces, diskPath } from './stacking.ts';

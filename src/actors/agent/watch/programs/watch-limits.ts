@@ -5,7 +5,12 @@ import type { Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
 import { sortedLabels } from '../../../../core/data/model/names.ts';
 import type { ProcessStat } from '../../../../core/host/programs/process-files.ts';
-import type { Identity, KnownProcess, ProcessFiles, ProcessTable } from '../../../../core/host/programs/process-table.ts';
+import type {
+  Identity,
+  KnownProcess,
+  ProcessFiles,
+  ProcessTable,
+} from '../../../../core/host/programs/process-table.ts';
 import { UNIT_NAME } from '../../../../core/data/model/program.ts';
 import { readEvery, SLOW_MS } from '../host/less-often.ts';
 import { type Figure, notableSeries } from '../notable-series.ts';

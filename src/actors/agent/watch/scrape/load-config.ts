@@ -3,7 +3,12 @@ import { createHash } from 'node:crypto';
 import { dirname, join, resolve } from 'node:path';
 import { describeError } from '../../../../core/base/errors.ts';
 import type { ConfigDocument, Finding, Place } from '../../../../core/host/scrape-targets/config-fields.ts';
-import { type Config, type ConfigContext, readConfig, withJobFile } from '../../../../core/host/scrape-targets/config.ts';
+import {
+  type Config,
+  type ConfigContext,
+  readConfig,
+  withJobFile,
+} from '../../../../core/host/scrape-targets/config.ts';
 import { wildcardPattern } from '../../../../core/host/scrape-targets/wildcards.ts';
 import { readDocuments } from '../../../base/stores/yaml-documents.ts';
 import type { ConfigFile, ConfigFiles } from './config-ports.ts';

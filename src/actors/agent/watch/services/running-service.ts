@@ -15,7 +15,12 @@ import { limits } from '../../../../core/base/limits.ts';
 import type { HostService } from '../../../../core/data/model/host-service.ts';
 import { ServiceDown } from '../../../../core/host/services/scrape-error.ts';
 import { endsOf, troublesIn } from '../../../../core/host/services/trouble-series.ts';
-import { type ReadFailure, type ServiceEffect, type ServiceEvent, serviceMachine } from '../../../../machines/service.ts';
+import {
+  type ReadFailure,
+  type ServiceEffect,
+  type ServiceEvent,
+  serviceMachine,
+} from '../../../../machines/service.ts';
 import type { Inspector } from '../../../../streams/charts/inspector.ts';
 import { unlessBusy } from '../../../../streams/time/poll.ts';
 import { runMachine, type Running, type Untimed } from '../../../../streams/charts/run-machine.ts';

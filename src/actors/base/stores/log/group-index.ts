@@ -4,7 +4,14 @@ import type { LogIndex, Term } from '../../../../core/base/ids.ts';
 import type { Knowledge } from '../../../../core/data/raft-log/log-opening.ts';
 import type { EntryKindNumber } from '../../../../core/data/raft-log/log-records.ts';
 import type { HardState } from '../../../../machines/raft/effects.ts';
-import { compactThrough, cutAfter, emptyLog, extend, type LogView, termAt } from '../../../../machines/raft/log-view.ts';
+import {
+  compactThrough,
+  cutAfter,
+  emptyLog,
+  extend,
+  type LogView,
+  termAt,
+} from '../../../../machines/raft/log-view.ts';
 import type { ConfigurationEntry, EntryKind, LogEntry, RecoveredGroup } from './log-store.ts';
 import { type CachedEntries, createCachedEntries } from './cached-entries.ts';
 import { type EntryPlace, EntryPlaces, type SegmentUsage } from './entry-places.ts';

@@ -12,9 +12,20 @@
 //      one.
 //   4. The result is recorded before anything else is written. Until then, every opening comes to the same result.
 import { groupFromNumber } from '../../../../core/base/ids.ts';
-import { batchesAhead, type Crc32c, ALL_OTHER_GROUPS, SEGMENT_HEADER_BYTES } from '../../../../core/data/raft-log/log-format.ts';
+import {
+  batchesAhead,
+  type Crc32c,
+  ALL_OTHER_GROUPS,
+  SEGMENT_HEADER_BYTES,
+} from '../../../../core/data/raft-log/log-format.ts';
 import { decideBody, decideLink, type LastBatch, linkOf } from '../../../../core/data/raft-log/log-opening.ts';
-import { findBatch, type FoundBatch, type ReadAt, type ReadBatch, readBatch } from '../../../../core/data/raft-log/log-tail.ts';
+import {
+  findBatch,
+  type FoundBatch,
+  type ReadAt,
+  type ReadBatch,
+  readBatch,
+} from '../../../../core/data/raft-log/log-tail.ts';
 import { type GroupIndexes, hasAllStates, replay } from './replay.ts';
 import { brokenChainError, type SegmentFile } from './segment-files.ts';
 import type { TailCache } from './tail-cache.ts';

@@ -1,7 +1,11 @@
 // The files of the log: `00000001.log`, `00000002.log`, … in one directory. The last one grows; the first ones are removed when no group
 // needs them. Damaged files are renamed to `….log.damaged` instead, and never read again.
 import { VedetteError } from '../../../../core/base/errors.ts';
-import { decodeSegmentHeader, encodeSegmentHeader, SEGMENT_HEADER_BYTES } from '../../../../core/data/raft-log/log-format.ts';
+import {
+  decodeSegmentHeader,
+  encodeSegmentHeader,
+  SEGMENT_HEADER_BYTES,
+} from '../../../../core/data/raft-log/log-format.ts';
 import { decideHeader } from '../../../../core/data/raft-log/log-opening.ts';
 import type { Disk, DiskFile } from '../disk/disk.ts';
 

@@ -18,7 +18,13 @@ import { assert } from '../../../../core/base/assert.ts';
 import { describeError } from '../../../../core/base/errors.ts';
 import type { Crc32c } from '../../../../core/data/raft-log/log-format.ts';
 import type { Millis } from '../../../../core/base/ids.ts';
-import { advanceTrusted, isAheadOf, rangeBetween, trustedAt, type TrustedTime } from '../../../../core/base/trusted-time.ts';
+import {
+  advanceTrusted,
+  isAheadOf,
+  rangeBetween,
+  trustedAt,
+  type TrustedTime,
+} from '../../../../core/base/trusted-time.ts';
 import type { Clock } from '../../../../streams/time/clock.ts';
 import type { Disk, DiskFile } from '../disk/disk.ts';
 import { createMemoryFile } from '../disk/memory-file.ts';

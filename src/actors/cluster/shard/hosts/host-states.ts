@@ -4,7 +4,14 @@
 //   heartbeats of the shard ─┬▶ events ─▶ routeBy(host) ─▶ the inbox of each host's chart
 //   stored rows, deletions ──┘
 import type { Observable } from 'rxjs';
-import type { AgentAddress, HostChange, HostRecord, HostRows, HostState, SampleRecord } from '../../../../core/data/model/frame.ts';
+import type {
+  AgentAddress,
+  HostChange,
+  HostRecord,
+  HostRows,
+  HostState,
+  SampleRecord,
+} from '../../../../core/data/model/frame.ts';
 import type { BrokerId, HostId, Millis, ShardId } from '../../../../core/base/ids.ts';
 import { isLeaving } from '../../../../core/host/kubernetes/leaving.ts';
 import { limits } from '../../../../core/base/limits.ts';

@@ -8,7 +8,13 @@ import type { Config } from '../../../../core/host/scrape-targets/config.ts';
 import { ageText, MINUTE_MS } from '../../../../core/base/text/units.ts';
 import { sleep } from '../../../../streams/time/sleep.ts';
 import type { ConfigFile } from '../../../agent/watch/scrape/config-ports.ts';
-import { type LoadedConfig, loadConfig, readMatching, readTexts, type Texts } from '../../../agent/watch/scrape/load-config.ts';
+import {
+  type LoadedConfig,
+  loadConfig,
+  readMatching,
+  readTexts,
+  type Texts,
+} from '../../../agent/watch/scrape/load-config.ts';
 import { type ApplyOptions, planChanges } from '../plan-changes.ts';
 import { emptyRuleFile, type RuleFile } from '../rule-file.ts';
 import { askAbout } from '../stored-documents.ts';

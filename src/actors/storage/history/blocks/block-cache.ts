@@ -10,7 +10,13 @@ import {
   parseDirectory,
   parsePage,
 } from '../../../../core/data/blocks/block-index.ts';
-import { type BlockFile, type BlockTools, checkPiece, damaged, type Piece } from '../../../../core/data/blocks/format.ts';
+import {
+  type BlockFile,
+  type BlockTools,
+  checkPiece,
+  damaged,
+  type Piece,
+} from '../../../../core/data/blocks/format.ts';
 import { StoredDefinitions, type StoredMetric } from '../../../../core/data/blocks/stored-definitions.ts';
 import { describeError } from '../../../../core/base/errors.ts';
 import { limits } from '../../../../core/base/limits.ts';

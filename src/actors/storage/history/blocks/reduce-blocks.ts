@@ -7,12 +7,25 @@ import { invalidArgument } from '../../../../core/base/errors.ts';
 import { measuredChunks, measuredSamples } from '../../../../core/data/history/corrections.ts';
 import { minuteOf, type Minutes, withRanges } from '../../../../core/data/history/detail.ts';
 import type { SeriesChunks } from '../../../../core/data/history/found-series.ts';
-import { asRollups, expiredThrough, isIn, isLasting, isRolledUp, isRollups } from '../../../../core/data/history/spans.ts';
+import {
+  asRollups,
+  expiredThrough,
+  isIn,
+  isLasting,
+  isRolledUp,
+  isRollups,
+} from '../../../../core/data/history/spans.ts';
 import { samplesIn, type Span, spansOf, without } from '../../../../core/data/history/spans.ts';
 import type { HostId, Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
 import { isMeasured } from '../../../../core/data/series/sample-record.ts';
-import { between, filtered, NO_SAMPLES, overlaid, type TimesAndValues } from '../../../../core/data/series/sorted-samples.ts';
+import {
+  between,
+  filtered,
+  NO_SAMPLES,
+  overlaid,
+  type TimesAndValues,
+} from '../../../../core/data/series/sorted-samples.ts';
 import { MINUTE_MS } from '../../../../core/base/text/units.ts';
 import { mapped, type Work } from '../../../../core/base/work.ts';
 import { runPaced } from '../../../../streams/run-work.ts';

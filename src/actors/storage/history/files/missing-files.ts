@@ -4,7 +4,13 @@
 //   NAME.damaged   the damaged file itself, or an empty file. It stays until the file is repaired, or its rows expire.
 //   NAME.accepted  an empty file beside NAME.damaged. An admin has accepted the loss.
 //   NAME.expired   an empty file. NAME has the last entry and the newest row that retention has removed.
-import { covers, type HistoryFile, type Part, parseHistoryFile, historyFile } from '../../../../core/data/history/files.ts';
+import {
+  covers,
+  type HistoryFile,
+  type Part,
+  parseHistoryFile,
+  historyFile,
+} from '../../../../core/data/history/files.ts';
 import type { Disk } from '../../../base/stores/disk/disk.ts';
 import type { LevelDirectories } from './level-directories.ts';
 import type { MissingFiles } from '../history-store.ts';

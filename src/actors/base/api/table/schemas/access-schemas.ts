@@ -1,6 +1,12 @@
 // The bodies and answers of access.ts.
 import { z } from 'zod';
-import { PERSON_ROLES, TOKEN_HOST_LENGTH_MAX, TOKEN_HOSTS_MAX, TOKEN_NAME_LENGTH_MAX, TOKEN_ROLES } from '../../caller.ts';
+import {
+  PERSON_ROLES,
+  TOKEN_HOST_LENGTH_MAX,
+  TOKEN_HOSTS_MAX,
+  TOKEN_NAME_LENGTH_MAX,
+  TOKEN_ROLES,
+} from '../../caller.ts';
 import { completeness, count, mayBeOld, text, texts, time } from './common-schemas.ts';
 
 const role = z.enum(TOKEN_ROLES);
