@@ -29,6 +29,7 @@ export default ({ production = false }) => ({
     'scripts/services/main.ts',
     'test/run.ts',
     'test/compatibility/record-*.ts',
+    'test/compatibility/stored/agent-parts.ts',
     'test/support/open-handles.ts',
     'test/mutation/main.ts',
     'test/mutation/worker.ts',

@@ -9,8 +9,8 @@ import { code, page, prose, table } from './markdown.ts';
 const DECLARATION = /(?:\[|histogramText\()\s*'(\w+)',\s*(?:'(gauge|counter)',\s*)?(['"])((?:(?!\3).)+\.)\3,/g;
 const NAME = /['`](vedette_[^'`]*)['`]/g;
 
-/** The folders of src/actors that do not belong to brokers alone. */
-const PROCESSES: Readonly<Record<string, string>> = { api: 'Every process', agent: 'Agents', dashboard: 'Dashboards' };
+/** The groups of src/actors that do not belong to brokers alone. */
+const PROCESSES: Readonly<Record<string, string>> = { base: 'Every process', agent: 'Agents', dashboard: 'Dashboards' };
 const ORDER = ['Every process', 'Brokers', 'Dashboards', 'Agents'];
 
 function ownMetrics(): { readonly process: string; readonly row: string[] }[] {

@@ -1,5 +1,4 @@
 // Tells which tests a run has left out, so that nobody takes its result for that of all tests.
-import { dirname } from 'node:path';
 
 const countOf = (files: number): string => (files === 1 ? '1 file' : `${files} files`);
 
@@ -9,7 +8,7 @@ export function describeLeftOut(names: readonly string[], args: readonly string[
   const words = args.filter((arg) => !arg.startsWith('--'));
   if (words.length > 0)
     return `Left out ${countOf(names.length)}. To run all: npm test -- --level=all ${words.join(' ')}\n`;
-  const folders = names.map((name) => dirname(name));
+  const folders = names.map((name) => (name.includes('/') ? name.slice(0, name.indexOf('/')) : '.'));
   const lines = [...new Set(folders)].sort().map((folder) => {
     const count = countOf(folders.filter((other) => other === folder).length);
     return `  ${folder.padEnd(14)} ${count.padEnd(9)} npm test -- --level=all test/${folder}/`;

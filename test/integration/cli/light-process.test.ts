@@ -51,7 +51,7 @@ function withSizedHeap(story: string, semiSpaceMiB: number) {
   const program = `
     import { setImmediate } from 'node:timers/promises';
     import { getHeapSpaceStatistics } from 'node:v8';
-    import { sizeHeapByLoad } from '${built}/cli/common/heap-growth.js';
+    import { sizeHeapByLoad } from '${built}/cli/common/process/heap-growth.js';
     import { createVirtualClock } from '${built}/streams/virtual-clock.js';
     const clock = createVirtualClock();
     let usedMs = 0;

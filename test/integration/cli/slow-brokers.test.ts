@@ -97,8 +97,8 @@ test('a change that may have reached a broker is not sent to another', async () 
     await once(server.listen(base + offset, '127.0.0.1').unref(), 'listening');
   }
   const askAny = createAskAny([at(8), at(9)], noCredentials);
-  const problem = await askAny('/api/v1/checks/shop/ping-url', { change: { method: 'POST', body: {} } }).catch(String);
-  assert.match(String(problem), 'the outcome is unknown');
+  const answer = askAny('/api/v1/checks/shop/ping-url', { change: { method: 'POST', body: {} } });
+  assert.match(await answer.then(() => 'it was answered', String), 'the outcome is unknown');
   assert.is(received.length, 1);
 });
 

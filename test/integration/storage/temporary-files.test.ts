@@ -18,7 +18,7 @@ mkdirSync(`${data}/history`);
 test('a broker that stops in the middle of a large merge leaves none', () => {
   const broker = `
     import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-    import { engineProcesses } from './src/actors/transports/engine-processes.ts';
+    import { engineProcesses } from './src/actors/transports/host/engine-processes.ts';
     const child = engineProcesses.spawn({ ready, answer() {}, exited() {} });
     function ready() {
       const children = readFileSync('/proc/self/task/' + process.pid + '/children', 'utf8').trim().split(' ');

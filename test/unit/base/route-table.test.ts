@@ -82,7 +82,7 @@ test('agents, and brokers until they need a schema, do not load zod', () => {
   const refuseZod = `export const resolve = (name, context, next) => (name === 'zod' ? Promise.reject(new Error('zod for ' + context.parentURL)) : next(name));`;
   const program = `
     (await import('node:module')).register(${JSON.stringify(`data:text/javascript,${encodeURIComponent(refuseZod)}`)});
-    for (const file of ['cli/agent', 'cli/broker', 'actors/api/common-routes']) await import('./dist/src/' + file + '.js');`;
+    for (const file of ['cli/run/agent/agent', 'cli/run/broker/broker', 'actors/base/api/common-routes']) await import('./dist/src/' + file + '.js');`;
   const { status, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', program], { encoding: 'utf8' });
   assert.is(status, 0, stderr);
 });

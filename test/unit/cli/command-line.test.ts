@@ -260,7 +260,7 @@ test('durations, sizes, addresses and counts are parsed, and errors name the fla
 test('an internal error is one line with its place in the source code', async () => {
   const built = pathToFileURL('dist/src/').href;
   const program = `
-    const [{ hostLabels }, { fail }] = await Promise.all(['cli/common/host-labels.js', 'cli/common/process.js'].map((path) => import('${built}' + path)));
+    const [{ hostLabels }, { fail }] = await Promise.all(['cli/run/agent/host-labels.js', 'cli/common/process/process.js'].map((path) => import('${built}' + path)));
     try { hostLabels(null); } catch (error) { fail(error); }`;
   const failure = async (stack: string) => {
     const env = { ...process.env, VEDETTE_STACK: stack };
