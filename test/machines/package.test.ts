@@ -69,7 +69,7 @@ const settingsOf = (server: SystemdMachine) =>
 sha256sum certs/ca.* certs/dashboard.* /var/lib/vedette/dashboard/acme/*/*; stat -c '%n %a %G' *.txt certs/*`);
 let token = '';
 
-/** A command gives a broker two seconds for its first answer. On a busy machine, that may be too short after a boot. */
+/** Just after a boot, the broker does not listen yet. */
 async function ask(line: string): Promise<string> {
   let output = '';
   const isAnswered = async () =>
@@ -98,11 +98,7 @@ test('the package upgrades a server of the last release, and the list of hosts s
   const upgrade = await shop.run(APT_INSTALL);
   assert.match(upgrade, `replacing vedette ${LAST} with ${version}`);
   assert.match(upgrade, 'vedette-dashboard stays stopped');
-  assert.match(
-    upgrade,
-    'To add services, connections, served certificates and failures in logs: sudo vedette install agent --watch all',
-  );
-  assert.not.match(await shop.run('cat /etc/vedette/agent.yaml'), 'watch');
+  assert.match(await shop.run('cat /etc/vedette/agent.yaml'), /^watch: "?all/m);
   const versions = async () =>
     (await get<Json<'HostList'>>(shop, '/api/v1/hosts'))?.hosts.map((host) => host.agentVersion).join();
   await until('both versions are listed', async () => (await versions()) === `${version},${LAST}`, WAIT_MS);
