@@ -10,11 +10,10 @@ const root = resolve(process.argv[2] ?? dirname(dirname(fileURLToPath(import.met
 const LIST = 'scripts/packed-lines.txt';
 const FOLDERS = ['bench', 'lab', 'scenarios', 'scripts', 'src', 'test', 'web'];
 
+const NOT_CODE = /\/\*[\s\S]*?\*\/|\/\/.*|'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"|`(?:\\.|[^`\\\n])*`/g;
+
 /** Blanks comments and quoted texts, but keeps the line numbers. */
-const codeOf = (text) =>
-  text.replace(/\/\*[\s\S]*?\*\/|\/\/.*|'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"/g, (found) =>
-    found.replace(/[^\n]/g, '_'),
-  );
+const codeOf = (text) => text.replace(NOT_CODE, (found) => found.replace(/[^\n]/g, '_'));
 
 /** Returns the index after the bracket that closes the one at `from`. */
 function endOfList(code, from) {
@@ -26,16 +25,16 @@ function endOfList(code, from) {
   return code.length;
 }
 
-const itemsOf = (list) => list.replace(/\s/g, '').slice(1, -1).split(',').sort().join();
+const itemsOf = (list) => list.replace(/\s/g, '').slice(1, -1).split(',').filter(Boolean).sort().join();
 
 /** True if the list at `from` is assigned a plain list of other things. */
 function isPackedAssignment(code, from) {
   const end = endOfList(code, from);
-  const equals = /^\s*=\s*(?=\[(?!\.\.\.))/.exec(code.slice(end, end + 80));
+  const equals = /^(?::[^=;]+)?\s*=\s*(?=\[(?!\.\.\.))/.exec(code.slice(end, end + 200));
   if (equals === null) return false;
   const valuesFrom = end + equals[0].length;
   const valuesEnd = endOfList(code, valuesFrom);
-  const isPlain = /^(?: as const)?;/.test(code.slice(valuesEnd, valuesEnd + 10));
+  const isPlain = /^(?:[;,]| as | satisfies )/.test(code.slice(valuesEnd, valuesEnd + 10));
   return isPlain && itemsOf(code.slice(from, end)) !== itemsOf(code.slice(valuesFrom, valuesEnd));
 }
 

@@ -36,6 +36,8 @@ async function timed(what, act) {
     await act();
   } catch (error) {
     underWay.clear();
+    // npm succeeds even if it cannot download a binary. The next run tries that again.
+    for (const name of Object.keys(STEPS)) if (STEPS[name].packages) fs.rmSync(join(STAMPS, name), { force: true });
     say(`✘ ${what} failed after ${seconds()}\n${error.message}`);
     process.exit(1);
   }
@@ -109,5 +111,5 @@ if (unknown !== undefined) {
 }
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(130));
 await takeLock((holder) => say(`  another set-up is running (process ${holder}); waiting for it`));
-removeOutdated();
+if (removeOutdated()) say('  node_modules does not fit package-lock.json, so it is installed anew');
 await runSteps(named.length > 0 ? named : ['all']);

@@ -43,6 +43,10 @@ function generate() {
 }
 
 async function writeTypes() {
+  // The types of a module that is gone must not be packed.
+  const folder = join(root, 'dist/src');
+  const names = fs.existsSync(folder) ? fs.readdirSync(folder, { recursive: true }) : [];
+  for (const name of names) if (name.endsWith('.d.ts')) fs.rmSync(join(folder, name));
   await runNode('node_modules/typescript/bin/tsc', '-p', 'tsconfig.client.json');
   writeForwarders('.d.ts');
 }
@@ -54,7 +58,7 @@ export const STEPS = {
   all: { needs: ['package', 'checks'] },
 
   packages: { what: 'installing dependencies', packages: ALL_PACKAGES.filter(isForRunning) },
-  // They come by themselves, so that the compiler works while the other packages arrive.
+  // The headers are installed separately, so that the compiler works while the other packages arrive.
   headers: { what: 'installing the headers of Node.js', packages: [HEADERS] },
   'test-tools': { what: 'installing the test runner', needs: ['packages'], packages: TEST_TOOLS },
   typescript: {

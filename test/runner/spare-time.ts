@@ -2,8 +2,8 @@ import { writeFileSync } from 'node:fs';
 import { setPriority } from 'node:os';
 
 /**
- * Only root can raise a priority again. At the lowest, other programs leave a process a hundredth of a core. So that is only for the slow
- * suite, which has the machine to itself. At the other, they leave it a quarter.
+ * Beside another busy program, a process gets a hundredth of a core at the lowest priority, and a quarter at the low one. Only root can raise
+ * a priority again. So the lowest is only for the slow suite, which has the machine to itself.
  */
 export const PRIORITIES = { lowest: 19, low: 5 };
 /** Without root, Linux allows one change of a group in this time. */

@@ -1,6 +1,6 @@
 // Sends requests to the HTTP address of any broker that answers and accepts them.
 //
-// Invariant: a change that may have reached a broker is never sent again. A broker that stands still makes it when it goes on.
+// Invariant: a change that may have reached a broker is never sent again. A paused broker applies it when it resumes.
 import { fillPath } from '../../actors/base/api/http-path.ts';
 import type { Answer, AskBrokers, CallArguments, Json, RouteAt } from '../../actors/base/api/table/json.ts';
 import { entryOf, splitKey } from '../../actors/base/api/table/routes.ts';
@@ -16,6 +16,7 @@ import type { vedette } from '../../core/data/proto/proto.ts';
 import { createFetchJson } from './fetch-json.ts';
 import type { Values } from './flags.ts';
 import { patientClients, patiently } from './patience.ts';
+import { outcomeIsUnknown } from '../../actors/dashboard/brokers/unknown-outcome.ts';
 
 const { answerMs, nextBrokerMs } = limits.commands;
 
@@ -68,7 +69,17 @@ interface Request {
   readonly howToCheck?: string | undefined;
 }
 
-/** @param httpAddresses those of the brokers. @returns a function that gives the first reply that is no refusal, or else the last one. */
+interface Answered {
+  readonly address: string;
+  readonly reply: Reply;
+}
+
+function unlessUnavailable(error: unknown): null {
+  if (error instanceof VedetteError && error.code === 'UNAVAILABLE') return null;
+  throw error;
+}
+
+/** Returns a function that gives the first reply that is no refusal, or else the last one. */
 export function createAskAny(httpAddresses: readonly string[], credentials: Credentials) {
   const fetchJson = createFetchJson(credentials, answerMs);
   /** The broker that answered last comes first, so that a frozen one delays only one request. */
@@ -76,15 +87,18 @@ export function createAskAny(httpAddresses: readonly string[], credentials: Cred
   const ping = (address: string) => fetchJson(address, '/healthz').then(() => address);
   const isWorking = (address: string) => ping(address).then(Boolean, () => false);
 
-  async function askOne(candidates: readonly string[], path: string, { change, waitMs, howToCheck }: Request) {
+  async function askOne(candidates: readonly string[], path: string, request: Request): Promise<Answered> {
+    const { change, waitMs, howToCheck = 'Check whether the change was made' } = request;
     const send = async (address: string) => ({ address, reply: await fetchJson(address, path, change, waitMs) });
     if (change === undefined) return askInTurn(candidates, send, isWorking);
     const address = await askInTurn(candidates, ping);
     return patiently(send(address)).catch((error: unknown) => {
       if (error instanceof SyntaxError) throw error;
-      if (!isTimeout(error)) throw unavailable(`${address} does not answer: ${describeError(error)}`);
-      const problem = `the outcome is unknown, because the broker did not respond (${describeError(error)})`;
-      throw new VedetteError('DEADLINE_EXCEEDED', `${problem}. ${howToCheck ?? 'Check whether the change was made'}`);
+      if (isTimeout(error)) throw outcomeIsUnknown(error, howToCheck);
+      // Nothing was sent.
+      const others = candidates.filter((other) => other !== address);
+      if (others.length > 0) return askOne(others, path, request);
+      throw unavailable(`${address} does not answer: ${describeError(error)}`);
     });
   }
 
@@ -92,8 +106,10 @@ export function createAskAny(httpAddresses: readonly string[], credentials: Cred
     let { address, reply } = await askOne(addresses, path, request);
     for (let others = addresses; request.isRefusal?.(reply.status); ) {
       others = others.filter((other) => other !== address);
-      if (others.length === 0) return reply;
-      ({ address, reply } = await askOne(others, path, request));
+      // A refusal says more than the silence of the other brokers.
+      const next = others.length === 0 ? null : await askOne(others, path, request).catch(unlessUnavailable);
+      if (next === null) return reply;
+      ({ address, reply } = next);
     }
     addresses = [...new Set([address, ...addresses])];
     return reply;

@@ -1,7 +1,7 @@
 // How commands wait. Slow is not broken: a command gives brokers `limits.commands.answerMs`, and says that it waits.
 import { type BrokerPool, createBrokerPool } from '../../actors/dashboard/brokers/broker-pool.ts';
 import type { Credentials } from '../../actors/transports/credentials.ts';
-import { channelOptions, createMonitorClients } from '../../actors/transports/grpc/grpc-client.ts';
+import { createMonitorClients, patientOptions } from '../../actors/transports/grpc/grpc-client.ts';
 import { limits } from '../../core/base/limits.ts';
 import { ageText } from '../../core/base/text/units.ts';
 import { createRandom } from '../../streams/random.ts';
@@ -31,9 +31,7 @@ export function patiently<T>(answer: Promise<T>): Promise<T> {
   return answer.finally(() => clearInterval(timer));
 }
 
-/** With the usual timeout, a ping would end the connection to a slow broker long before the deadline of its call. */
-export const patientClients = (credentials: Credentials) =>
-  createMonitorClients(credentials, { ...channelOptions, 'grpc.keepalive_timeout_ms': answerMs });
+export const patientClients = (credentials: Credentials) => createMonitorClients(credentials, patientOptions);
 
 /** A pool like that of a dashboard, whose calls wait as commands do. */
 export function patientPool(seeds: readonly string[], credentials: Credentials): Pick<BrokerPool, 'call' | 'stop'> {

@@ -34,7 +34,7 @@ export async function checkBrokers(
     const brokers = first?.brokers ?? [];
     const wrongSeeds = [...answers]
       .filter(([seed]) => !brokers.some(({ grpcAddress }) => grpcAddress === seed))
-      .map(([seed, answer]) => findWrong('a broker', seed, first === null ? answer : ask(seed)));
+      .map(([seed, answer]) => findingsIfUnreachable('a broker', seed, first === null ? answer : ask(seed)));
     const fetchJson = createFetchJson(credentials, eachMs);
     const checks = brokers.map(async (broker) => {
       const [id, grpcAddress, httpAddress] = [
@@ -43,7 +43,7 @@ export async function checkBrokers(
         broker.httpAddress ?? '',
       ];
       const findings: Finding[] = [];
-      const ofGrpc = findWrong(id, grpcAddress, ask(grpcAddress));
+      const ofGrpc = findingsIfUnreachable(id, grpcAddress, ask(grpcAddress));
       try {
         const began = Date.now();
         const { body, status } = await fetchJson(httpAddress, '/api/v1/version');
@@ -76,7 +76,7 @@ export async function checkBrokers(
   }
 }
 
-const findWrong = (id: string, address: string, answer: Promise<unknown>): Promise<Finding[]> =>
+const findingsIfUnreachable = (id: string, address: string, answer: Promise<unknown>): Promise<Finding[]> =>
   answer.then(
     () => [],
     (error: unknown) => [unreachable(id, address, error)],

@@ -52,7 +52,7 @@ function withSizedHeap(story: string, semiSpaceMiB: number) {
     import { setImmediate } from 'node:timers/promises';
     import { getHeapSpaceStatistics } from 'node:v8';
     import { sizeHeapByLoad } from '${built}/cli/common/process/heap-growth.js';
-    import { createVirtualClock } from '${built}/streams/virtual-clock.js';
+    import { createVirtualClock } from '${built}/streams/time/virtual-clock.js';
     const clock = createVirtualClock();
     let usedMs = 0;
     process.cpuUsage = () => ({ user: 1000 * usedMs, system: 0 });

@@ -3,6 +3,7 @@
 // Commands wait for a broker that is slow, and say so. SIGSTOP stands for a busy host.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freePortBase } from '../../../scenarios/engine/live/ports.ts';
@@ -100,6 +101,16 @@ test('a change that may have reached a broker is not sent to another', async () 
   const answer = askAny('/api/v1/checks/shop/ping-url', { change: { method: 'POST', body: {} } });
   assert.match(await answer.then(() => 'it was answered', String), 'the outcome is unknown');
   assert.is(received.length, 1);
+});
+
+test('a dead broker does not hide the refusal of the others', async () => {
+  const server = createServer(({ url }, response) => response.writeHead(url === '/healthz' ? 200 : 403).end('{}'));
+  await once(server.listen(0, '127.0.0.1').unref(), 'listening');
+  const askAny = createAskAny([at(7), `127.0.0.1:${(server.address() as AddressInfo).port}`], noCredentials);
+  for (const change of [undefined, { method: 'PUT', body: {} } as const]) {
+    const { status } = await askAny('/api/v1/checks/shop', { change, isRefusal: (answered) => answered === 403 });
+    assert.is(status, 403);
+  }
 });
 
 test.run();

@@ -117,6 +117,8 @@ test('a program imports the modules of release 0.5.0 by their old paths, with th
 
   const program = `
     import type { Json } from 'vedette/dist/src/actors/api/table/json.js';
+    export type { Routable } from 'vedette/dist/src/core/alerts/stages.js';
+    export type { Receiver } from 'vedette/dist/src/core/alerts/receiver.js';
     export const id: Json<'Host'>['id'] = 'web-1';
     // @ts-expect-error An id is a text.
     export const wrong: Json<'Host'>['id'] = 1;`;

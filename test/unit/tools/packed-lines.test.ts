@@ -21,14 +21,18 @@ test('packed declarations, assignments and fields are named with their lines', (
     'const fine = 1;',
     'if (fine) [a, b] = [1, 2];',
     'call({ ...{ a, b }, c });',
+    'const glob = `logs/*.log`;',
+    'const [c, d]: [C, D] = [x, y];',
+    '/** A cast. */ const [e, f] = [x, y] as [E, F];',
   ]);
   assert.is(status, 1);
-  assert.match(stderr, 'src/a.ts:1,3,4  3 packed, 0 allowed');
+  assert.match(stderr, 'src/a.ts:1,3,4,6,7  5 packed, 0 allowed');
 });
 
 test('a swap, the parts of a computed list, and comments are fine', () => {
   const { status, stderr } = check([
     '[list[0], list[1]] = [list[1], list[0]];',
+    '[a, b] = [\n  b,\n  a,\n];',
     'const [first] = [...names];',
     'const [low, high] = [a, b].sort();',
     'call({ ...(a && { a }) }); // not ...{ a }',

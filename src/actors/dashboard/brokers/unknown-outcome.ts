@@ -2,6 +2,12 @@
 import { describeError, VedetteError } from '../../../core/base/errors.ts';
 import { entryOf, type RouteKey } from '../../base/api/table/routes.ts';
 
+export const outcomeIsUnknown = (error: unknown, howToCheck: string): VedetteError =>
+  new VedetteError(
+    'DEADLINE_EXCEEDED',
+    `the outcome is unknown, because the broker did not respond (${describeError(error)}). ${howToCheck}`,
+  );
+
 /**
  * Returns the error for the user if a failed request may have created something; null if the next broker can be tried.
  * @param error the error of `FetchJson`.
@@ -9,9 +15,5 @@ import { entryOf, type RouteKey } from '../../base/api/table/routes.ts';
 export function unknownOutcome(key: RouteKey, error: unknown): VedetteError | null {
   const howToCheck = entryOf(key).ifOutcomeUnknown;
   const isUnsent = error instanceof VedetteError && error.code === 'UNAVAILABLE';
-  if (howToCheck === undefined || isUnsent) return null;
-  return new VedetteError(
-    'DEADLINE_EXCEEDED',
-    `the outcome is unknown, because the broker did not respond (${describeError(error)}). ${howToCheck}`,
-  );
+  return howToCheck === undefined || isUnsent ? null : outcomeIsUnknown(error, howToCheck);
 }

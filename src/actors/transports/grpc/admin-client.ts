@@ -12,7 +12,7 @@ import type { Clock } from '../../../streams/time/clock.ts';
 import type { Random } from '../../../streams/random.ts';
 import { backoffDelay } from '../../../streams/time/backoff.ts';
 import { createGrpcClient, type Credentials, noCredentials } from '../credentials.ts';
-import { channelOptions, unaryCall } from './grpc-client.ts';
+import { patientOptions, unaryCall } from './grpc-client.ts';
 import { adminDefinition, type Method } from './grpc-definitions.ts';
 import { sleep } from '../../../streams/time/sleep.ts';
 import { isNoAnswer, noAnswerText } from './grpc-status.ts';
@@ -66,7 +66,7 @@ export function createAdminClient({
 }: AdminClientPorts): AdminClient {
   const clients = addresses.map((address) => ({
     address,
-    client: createGrpcClient(address, credentials, channelOptions),
+    client: createGrpcClient(address, credentials, patientOptions),
   }));
   /** The broker that responded last is tried first. */
   let nextClient = 0;
@@ -102,9 +102,11 @@ export function createAdminClient({
         // A broker that is unavailable for a moment says when to try again.
         isReached ||= error.code === 'PERMISSION_DENIED' || error.retryAfterMs !== undefined;
         if (error.code === 'DEADLINE_EXCEEDED') {
-          waitMs *= 2;
           isSlow = true;
           deadline = startedAt + Math.max(deadlineMs, limits.commands.answerMs);
+          // Once all have been tried, they share the time that is left, so that one long answer can arrive.
+          const shareMs = attempt < clients.length ? 0 : (deadline - clock.monotonic()) / clients.length;
+          waitMs = Math.max(2 * waitMs, shareMs);
         }
         // A broker that answers is not slow. It gets the usual time to find a leader.
         if (error.retryAfterMs !== undefined) deadline = Math.min(deadline, clock.monotonic() + deadlineMs);

@@ -13,6 +13,7 @@ import { decodeAggregate } from './aggregate-codec.ts';
 import { aggregateAsBytes, callDefinition, type Method, streamDefinition } from './grpc-definitions.ts';
 import { fromStatus } from './grpc-status.ts';
 import { createMovingClient } from './moving-client.ts';
+import { limits } from '../../../core/base/limits.ts';
 
 const MESSAGE_BYTES_MAX = 64 * 1024 * 1024;
 
@@ -36,6 +37,9 @@ export const channelOptions = {
   'grpc.max_receive_message_length': MESSAGE_BYTES_MAX,
   'grpc.max_send_message_length': MESSAGE_BYTES_MAX,
 } as const;
+
+/** For commands. With the usual timeout, a ping would end the connection to a slow broker long before the deadline of its call. */
+export const patientOptions = { ...channelOptions, 'grpc.keepalive_timeout_ms': limits.commands.answerMs };
 
 /**
  * An agent notices a silent broker by its rows and heartbeats, so pings only have to end a dead connection. With the timeout and the age of

@@ -9,7 +9,7 @@ import { createWaitingDisk } from '../../../actors/base/stores/disk/waiting-disk
 import { type ChildSpec, createSupervisor, type Supervisor } from '../../../actors/base/processes/supervisor.ts';
 import { parseBasePath } from '../../../actors/transports/http/base-path.ts';
 import { createChildProcesses } from '../../../actors/transports/host/child-processes.ts';
-import { invalidArgument } from '../../../core/base/errors.ts';
+import { describeError, invalidArgument } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { parseStorageUrl } from '../../../core/base/net/storage-url.ts';
 import { parseAddress, parseCount, parseHostNames, parsePowerOfTwo } from '../../../core/base/text/units.ts';
@@ -302,7 +302,7 @@ async function afterEarlierRun<T>(patienceMs: number, attempt: () => T | Promise
     } catch (error) {
       if (performance.now() > until) throw error;
       if (performance.now() < hintAt) continue;
-      hint('waiting for an earlier run to stop …');
+      hint(`waiting for an earlier run to stop … (${describeError(error)})`);
       hintAt = performance.now() + limits.commands.sayAgainMs;
     }
   }

@@ -5,6 +5,8 @@ import { kindOf } from '../receivers/all.ts';
 import { type Answer, type Fault, faultOfStatus } from '../receivers/kind.ts';
 import type { ReceiverKind } from '../receivers/kind-names.ts';
 
+export type { Answer, Fault, Reply };
+
 export interface Failure {
   readonly fault: Fault;
   readonly reason: string;

@@ -7,6 +7,8 @@ import { entriesOf, messageText, titleOf } from './message-text.ts';
 import type { Receiver } from '../receivers/receiver.ts';
 import type { Payload } from '../receivers/kind.ts';
 
+export type { Payload };
+
 const TITLE_LENGTH_MAX = 200;
 
 /** @param isPlain true to leave out the templates of alertmanager.yml. */

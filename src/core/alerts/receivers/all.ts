@@ -15,6 +15,8 @@ import { webhook } from './webhook.ts';
 import { wecom } from './wecom.ts';
 import type { ReceiverKind } from './kind-names.ts';
 
+export type { ReceiverKind };
+
 const KINDS: Readonly<Record<ReceiverKind, Kind>> = {
   webhook,
   slack,

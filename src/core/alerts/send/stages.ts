@@ -20,6 +20,8 @@ import { type Silence, windowOf } from './silence.ts';
 import { awaitedRule } from './stand-ins.ts';
 import type { Selectable } from './selection.ts';
 
+export type { Routable };
+
 export interface StageState extends AudienceState {
   readonly audience: Audience;
   /** The silences that cover the alert now, by id. */

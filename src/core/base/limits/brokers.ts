@@ -30,7 +30,7 @@ export const supervisor = {
 export const commands = {
   /** A command waits this long for a broker that is silent. Then it fails. */
   answerMs: 60_000,
-  /** After this time, it also tries the next broker. A change over HTTP is sent to only one. */
+  /** After this time, a command that uses HTTP also tries the next broker. It sends a change to only one. */
   nextBrokerMs: 1_000,
   /** A command that asks every broker, such as `vedette doctor`, waits this long for each. Then it goes on without that one. */
   eachMs: 10_000,
