@@ -15,7 +15,7 @@ const isInstalled = (name: string) => existsSync(join(clone, 'node_modules', nam
 
 test('the first start shows live data, computes with the addon, and installs no linter or test tool', async () => {
   run(clone, 'npm', 'start', '--', '--help');
-  const cluster = await startCluster([], [process.execPath, join(clone, 'scripts/start.mjs')]);
+  const cluster = await startCluster([], [join(clone, 'bin/vedette')]);
   try {
     await untilLiveData(cluster);
     assert.match(readFileSync(`/proc/${await cluster.pid('broker-1')}/maps`, 'utf8'), 'dist/native/vedette.node');
