@@ -5,6 +5,7 @@ export interface TestFile {
   readonly watchdogSeconds: number;
   readonly isCompiled: boolean;
   readonly runsAlone: boolean;
+  readonly runsInSpareTime: boolean;
   readonly mayRetry: boolean;
 }
 

@@ -28,6 +28,7 @@ function readTestFile(root, path) {
   if (needs.length > 0 && level !== 'slow')
     throw new Error(file + ' needs ' + needs.join(', ') + ', but `npm test` installs nothing; write "// level: slow"');
   const watchdog = mark('watchdog', /^\d+s$/, 'seconds, such as 180s');
+  const runs = mark('runs', /^(?:alone|in spare time)$/, '"alone" or "in spare time"');
   const isNeverRetried = mark('retry', /^never$/, 'never') !== undefined;
   return {
     path,
@@ -35,7 +36,8 @@ function readTestFile(root, path) {
     needs,
     watchdogSeconds: watchdog === undefined ? WATCHDOG_SECONDS : parseInt(watchdog, 10),
     isCompiled: mark('compile', /^never$/, 'never') === undefined,
-    runsAlone: mark('runs', /^alone$/, 'alone') !== undefined,
+    runsAlone: runs === 'alone',
+    runsInSpareTime: runs === 'in spare time',
     mayRetry: !isNeverRetried && dependsOnOthers(needs),
   };
 }

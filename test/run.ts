@@ -79,6 +79,7 @@ let countedSeconds = processorSecondsOfChildren();
 const watchdogOf = (file: TestFile): number => SLOWDOWN * file.watchdogSeconds;
 const nameOf = (file: TestFile): string => relative(directory, file.path);
 const isSimulation = (file: TestFile): boolean => nameOf(file).startsWith('sim/');
+const getsSpareTime = (file: TestFile): boolean => isSimulation(file) || file.runsInSpareTime;
 
 /** Returns the processor time of the child that has just exited. */
 function takeProcessorSeconds(): number {
@@ -243,7 +244,7 @@ function plan(file: TestFile): PlannedFile {
   const isUndercounted = nameOf(file).startsWith('machines/') || file.needs.includes('chromium');
   const getsCore = times === undefined || recordsTimes || isUndercounted;
   const processorSeconds = getsCore ? seconds : times.processorSeconds;
-  return { ...file, seconds, processorSeconds, isSimulation: isSimulation(file) };
+  return { ...file, seconds, processorSeconds, isSimulation: getsSpareTime(file) };
 }
 
 const files = chooseTests(root, directory, args).map(plan);
@@ -257,7 +258,7 @@ async function runAndReport(file: TestFile, busyUntil?: Promise<unknown>): Promi
   if (!recordsTimes || result.failed > 0) return;
   // A simulation has waited for spare time, so only its processor time says how long it is.
   const { processorSeconds } = result;
-  const seconds = isSimulation(file) ? processorSeconds : result.seconds;
+  const seconds = getsSpareTime(file) ? processorSeconds : result.seconds;
   saveTimes(directory, nameOf(file), { seconds, processorSeconds });
 }
 

@@ -1,4 +1,5 @@
 // level: slow
+// runs: in spare time
 // watchdog: 400s
 // The scenario files of each release pass unchanged (docs/compatibility.md).
 import { readdirSync, readFileSync } from 'node:fs';

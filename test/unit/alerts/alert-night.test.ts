@@ -1,4 +1,5 @@
 // level: slow
+// runs: in spare time
 // A night of samples, on a virtual clock: how often somebody would have been woken.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

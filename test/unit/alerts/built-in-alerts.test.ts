@@ -1,4 +1,5 @@
 // level: slow
+// runs: in spare time
 // Built-in rules that need an hour of history. The scenarios in scenarios/alerts test the other rules.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

@@ -1,7 +1,8 @@
 // level: slow
+// runs: in spare time
 // Runs the scripts in test/promql. The same runner takes Prometheus's own tests, which are not part of this repository:
 //
-//   PROMQL_TESTDATA=…/prometheus/promql/promqltest/testdata npm test -- unit/promql
+//   PROMQL_TESTDATA=…/prometheus/promql/promqltest/testdata npm test -- unit/query/promql.test
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { suite } from 'uvu';

@@ -1,4 +1,5 @@
 // level: slow
+// runs: in spare time
 // Recordings of simulated runs.
 import { gzipSync } from 'node:zlib';
 import { suite } from 'uvu';

@@ -1,4 +1,5 @@
 // level: slow
+// runs: in spare time
 // The session of an agent at a broker: what is accepted, split, refused and acknowledged. The leaders of the shards are fake.
 import { Subject } from 'rxjs';
 import { suite } from 'uvu';

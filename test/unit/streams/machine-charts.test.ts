@@ -1,4 +1,5 @@
 // level: slow
+// runs: in spare time
 // compile: never
 // Charts are drawn from the definitions of the machines. UPDATE=1 writes the pictures in docs/machines.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';

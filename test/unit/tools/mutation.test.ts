@@ -1,4 +1,5 @@
 // level: slow
+// runs: in spare time
 // compile: never
 // The mutation of charts (`npm run mutate`), with a small chart.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,5 +1,6 @@
 // level: slow
 // watchdog: 180s
+// compile: never
 // Runs the test runner on files that hang, crash, have no tests, or fail by chance.
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -214,7 +215,7 @@ test('only a file that needs the registry gets the extra authorities', () => {
 
 test('npm test refuses a wrong option, and a word that matches nothing', () => {
   const refusal = (...args: string[]) => {
-    const { status, stderr } = spawnSync(process.execPath, ['scripts/test.mjs', 'unit/ports', ...args], {
+    const { status, stderr } = spawnSync(process.execPath, ['scripts/test.mjs', 'ports.test', ...args], {
       encoding: 'utf8',
     });
     assert.is(status, 2);

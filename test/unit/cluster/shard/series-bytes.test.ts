@@ -1,4 +1,5 @@
 // level: slow
+// runs: in spare time
 // The memory that a broker counts for series, against the true growth of its heap.
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';

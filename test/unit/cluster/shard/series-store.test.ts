@@ -1,4 +1,5 @@
 // level: slow
+// runs: in spare time
 // The series store against a plain model of everything that was added.
 import { deepStrictEqual } from 'node:assert';
 import { suite } from 'uvu';
