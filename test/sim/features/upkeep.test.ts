@@ -97,6 +97,21 @@ test('a backup that fails or stays away is told, until one succeeds', async () =
   assert.equal(await about(2 * MINUTE), ['firing: The backup of broker-1 is late: the last one was made 27 h ago']);
 });
 
+test('a shard that no backup has is told, until a second broker saves it', async () => {
+  const { world, first, news, ask, upkeep } = await watched(3);
+  const second = world.ids[1] ?? '';
+  const save = (broker: string, lacks: string[]) =>
+    ask(upkeep().reportBackup(broker, { event: 'ended', directory: '/srv/backups', lacks }));
+  await save(first, []);
+  assert.equal(await news(2 * MINUTE), []);
+  await save(first, ['shard-1', 'shard-2']);
+  assert.equal(await news(2 * MINUTE), [
+    'firing: The backup of broker-1 lacks shard-1, shard-2, and so does every other. Run "vedette install backup" on more brokers',
+  ]);
+  await save(second, ['shard-0']);
+  assert.match((await news(2 * MINUTE)).join(), /^ended[^]*$/);
+});
+
 const TOLD = /^firing: Nothing was watched for 2[01] min, from 20\d\d-\S+ \S+ to 20\d\d-\S+ \S+ UTC$/;
 
 for (const brokers of [1, 3])

@@ -12,12 +12,13 @@ import { accessOf, parseCredentials } from '../../../src/cli/manage/backup/bucke
 import {
   claim,
   listsIn,
+  openArchive,
   type Owner,
   pieceKey,
   readList,
   readObject,
 } from '../../../src/cli/manage/backup/bucket/archive.ts';
-import { createCipher } from '../../../src/cli/manage/backup/bucket/cipher.ts';
+import { ADDED_BYTES, createCipher } from '../../../src/cli/manage/backup/bucket/cipher.ts';
 import { newestBackups } from '../../../src/cli/manage/backup/bucket/download.ts';
 import { pruneBucket } from '../../../src/cli/manage/backup/bucket/prune.ts';
 import { upload } from '../../../src/cli/manage/backup/bucket/upload.ts';
@@ -25,6 +26,7 @@ import { openFile } from '../../../src/cli/manage/backup/data-files.ts';
 import { mergedInto } from '../../../src/cli/manage/backup/sources.ts';
 import { historyFile } from '../../../src/core/data/history/files.ts';
 import { limits } from '../../../src/core/base/limits.ts';
+import { DAY_MS } from '../../../src/core/base/text/units.ts';
 import { createRandom } from '../../../src/streams/random.ts';
 import { createRealClock } from '../../../src/streams/time/real-clock.ts';
 import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
@@ -50,14 +52,17 @@ interface Options {
   readonly progress?: (text: string) => void;
 }
 
-/** Each word becomes a block. The word `damaged` has a wrong checksum. */
+/** Each word becomes a block, or with a dot a file of that name. The word `damaged` has a wrong checksum. */
 async function backUp(words: string, { keep = 1, scope = 'root', before, progress = () => {}, ...who }: Options = {}) {
   clock.advance(1_000);
   const owner = { broker: 'b1', cluster: 'c1', formerly: [], ...who } as unknown as Owner;
-  const ports = { bucket: memoryBucket(objects, clock, before), cipher, owner, scope, clock, progress };
+  const isOurs = [owner.cluster, ...owner.formerly].some((id) => id === 'c1');
+  const own = isOurs ? cipher : createCipher('passphrase', owner.cluster);
+  const ports = { bucket: memoryBucket(objects, clock, before), cipher: own, owner, scope, clock, progress };
   const files = words.split(' ').map((word, at) => {
     const checksum = word === 'damaged' ? 0 : crc32c(Buffer.from(word));
-    const { name } = historyFile({ first: at, last: at, fromMs: 0, toMs: 0, checksum, format: 'block' });
+    const block = historyFile({ first: at, last: at, fromMs: 0, toMs: 0, checksum, format: 'block' });
+    const name = word.includes('.') ? word : block.name;
     writeFileSync(`${directory}/${name}`, word);
     return openFile(directory, name);
   });
@@ -89,8 +94,69 @@ test('a backup uploads only what the bucket lacks, whichever broker has put it t
   const before = (request: string) => request.startsWith('put pieces/') && written.push(request.slice(4));
   await backUp('kept lost short new', { before });
   await backUp('kept new', { before, broker: 'b2' });
-  assert.equal(written, ['lost', 'short', 'new'].map(keyOf));
+  assert.equal(written.sort(), ['lost', 'short', 'new'].map(keyOf).sort());
   assert.equal(await saved(), ['kept new', 'kept lost short new']);
+});
+
+const DAMAGES = {
+  'is missing': () => null,
+  'is empty': () => Buffer.alloc(0),
+  'has a flipped bit': (contents: Buffer) => Buffer.from(contents.map((byte, at) => (at === 23 ? byte ^ 1 : byte))),
+};
+
+/** The time of the object stays, as when a disk decays. */
+function damage(key: string, how: keyof typeof DAMAGES): void {
+  const object = objects.get(key);
+  assert.ok(object, key);
+  const damaged = DAMAGES[how](object.contents);
+  if (damaged === null) objects.delete(key);
+  else objects.set(key, { contents: damaged, modifiedMs: object.modifiedMs });
+}
+
+for (const how of Object.keys(DAMAGES) as (keyof typeof DAMAGES)[])
+  test(`whichever object ${how}, the next backup repairs the bucket`, async () => {
+    for (const keep of [1, 2]) await backUp('identity.json old', { keep });
+    const whole = new Map(objects);
+    assert.is(whole.size, 5, 'the head, two lists and two pieces');
+    for (const key of whole.keys()) {
+      objects.clear();
+      for (const [other, object] of whole) objects.set(other, object);
+      damage(key, how);
+      await backUp('identity.json old new', { keep: 3 });
+      assert.is((await saved())[0], 'old new identity.json', key);
+      assert.match(String(await bucket.get('vedette.json')), '"cluster":"c1"', key);
+    }
+  });
+
+test('a restore does without the head, but not without the passphrase', async () => {
+  await backUp('rows');
+  for (const how of ['has a flipped bit', 'is empty', 'is missing'] as const) {
+    damage('vedette.json', how);
+    assert.is(String(await readObject(await openArchive(bucket, 'passphrase'), keyOf('rows'))), 'rows', how);
+  }
+  assert.match(await failureOf(openArchive(bucket, 'wrong')), 'vedette.json is missing');
+});
+
+test('a large history is read back in turns, and what the store has rewritten at once', async () => {
+  const { readBackBytes } = limits.upkeep.bucket;
+  const words = 'aa bb cc dd ee ff gg hh';
+  const read: string[] = [];
+  const before = (request: string) => request.startsWith('get pieces/') && read.push(request.slice(4));
+  Object.assign(limits.upkeep.bucket, { readBackBytes: 4 });
+  try {
+    for (let count = 0; count < 2; count++) await backUp(words);
+    for (let day = 0; day < 4; day++) {
+      clock.advance(DAY_MS);
+      await backUp(words, { before });
+    }
+    assert.equal(read.sort(), words.split(' ').map(keyOf).sort(), 'each piece once in four days');
+
+    for (const word of words.split(' ')) await bucket.put(keyOf(word), Buffer.alloc(2 + ADDED_BYTES));
+    await backUp(words);
+    assert.equal(await saved(), [words]);
+  } finally {
+    Object.assign(limits.upkeep.bucket, { readBackBytes });
+  }
 });
 
 test('a backup that dies at any request leaves a whole one, and the next one cleans up', async () => {

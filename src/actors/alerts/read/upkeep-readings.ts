@@ -1,7 +1,7 @@
 // The state of dashboards and backups, and the last outage of all brokers, as values for alert rules (core/features/upkeep/rules.ts).
 import type { Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
-import { backupProblem, isAnswering, outageText } from '../../../core/features/upkeep/reports.ts';
+import { backupProblems, isAnswering, outageText } from '../../../core/features/upkeep/reports.ts';
 import type { UpkeepState } from '../../features/upkeep/upkeep.ts';
 import { problemReading } from './problem-reading.ts';
 import type { Reading } from './reading.ts';
@@ -19,7 +19,7 @@ export const dashboardCertificateReading = (upkeep: UpkeepState): Reading =>
   problemReading(Array.from(upkeep.dashboards(), ([name, { certificate }]) => [name, certificate?.problem ?? '']));
 
 export const backupReading = (upkeep: UpkeepState, now: Millis): Reading =>
-  problemReading(Array.from(upkeep.backups(), ([broker, backup]) => [broker, backupProblem(backup, now)]));
+  problemReading([...backupProblems(upkeep.backups(), now)]);
 
 export function outageReading(upkeep: UpkeepState, now: Millis): Reading {
   const outage = upkeep.lastOutage();

@@ -1,7 +1,7 @@
 // The routes by which dashboards and backups report, and by which people read their state.
 import { parseHostName } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
-import { backupProblem, isAnswering } from '../../../core/features/upkeep/reports.ts';
+import { backupProblems, isAnswering } from '../../../core/features/upkeep/reports.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
 import { changed, type Route } from '../../base/api/http-route.ts';
 import { route } from '../../base/api/route.ts';
@@ -15,6 +15,7 @@ export function upkeepRoutes(upkeep: Upkeep, clock: Clock): Route[] {
     route('GET /api/v1/upkeep', async () => {
       const completeness = await upkeep.completeness();
       const now = clock.now();
+      const problems = backupProblems(upkeep.backups(), now);
       return {
         dashboards: Array.from(upkeep.dashboards(), ([name, one]) => ({
           name,
@@ -26,7 +27,7 @@ export function upkeepRoutes(upkeep: Upkeep, clock: Clock): Route[] {
           directory: one.directory,
           dueMs: one.dueMs,
           savedMs: one.savedMs,
-          problem: backupProblem(one, now),
+          problem: problems.get(broker) ?? '',
         })),
         lastOutage: upkeep.lastOutage() ?? null,
         ...completeness,
@@ -41,8 +42,9 @@ export function upkeepRoutes(upkeep: Upkeep, clock: Clock): Route[] {
       await upkeep.forgetDashboards();
       return {};
     }),
-    route('PUT /api/v1/upkeep/backups/{id}', async ({ params: { id }, body: { event, directory, problem = '' } }) => {
-      await upkeep.reportBackup(id, { event, directory, problem: cut(problem) });
+    route('PUT /api/v1/upkeep/backups/{id}', async ({ params: { id }, body }) => {
+      const { event, directory, problem = '', lacks = [] } = body;
+      await upkeep.reportBackup(id, { event, directory, problem: cut(problem), lacks });
       return changed({}, event === 'scheduled' ? `scheduled backups of ${id}` : null);
     }),
     route('DELETE /api/v1/upkeep/backups/{id}', async ({ params: { id } }) => {

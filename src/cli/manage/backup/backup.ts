@@ -20,10 +20,10 @@ import { stagingScope, withStaging } from './bucket/staging.ts';
 import { upload, type Uploaded } from './bucket/upload.ts';
 import { copyDataFile, isHistoryFile, isLog, openDataFiles, type OpenFile, openFile } from './data-files.ts';
 import { checkMounted, deviceOf } from './disks.ts';
-import { incompleteGroups, openCopy } from './open-copy.ts';
+import { incompleteGroups, missingGroups, openCopy } from './open-copy.ts';
 import { type About, bytesOf, type Manifest, pathsIn, writeManifest } from './manifest.ts';
 import { damagedFiles, type MissingHistory, missingHistory } from './missing-history.ts';
-import { type Nightly, nightlyFlags, runNightly, type Saved, saveInFolder } from './nightly.ts';
+import { type Nightly, nightlyFlags, type Outcome, runNightly, type Saved, saveInFolder } from './nightly.ts';
 import { saveSettings } from './settings.ts';
 import { checkEmpty, checkOutside, fillDirectory } from './target.ts';
 import { SUMMARIES } from '../../summaries.ts';
@@ -59,7 +59,7 @@ async function runBackup(values: Values): Promise<number> {
     hint('warning: a backup in a directory is not encrypted. --passphrase-file is for s3://');
   if (target === undefined)
     return runNightly(values, (nightly) => (isBucket(nightly.directory) ? saveToBucket : saveToDisk)(values, nightly));
-  const problems = await save(values, target, target);
+  const { problems } = await save(values, target, target);
   // The copy is kept: it is better than none.
   for (const problem of problems) hint(`vedette: ${problem}`);
   return problems.length === 0 ? 0 : 1;
@@ -86,21 +86,22 @@ async function saveToBucket(values: Values, { directory: place, keep }: Nightly)
     );
   };
   return withStaging(owner, place, async (staging) => {
-    const problems = [...(await save(values, staging, place, send))];
+    const saved = await save(values, staging, place, send);
+    const problems = [...saved.problems];
     await pruneBucket(ports, keep).catch((error: unknown) =>
       problems.push(`the new backup is saved, but old ones were not removed: ${describeError(error)}`),
     );
-    return { place, problems };
+    return { place, problems, lacks: saved.lacks };
   });
 }
 
 type Send = (about: About, files: readonly OpenFile[], problems: readonly string[]) => Promise<Uploaded>;
 
 /**
- * Resolves to the problems of the backup. @param shown the place that the user has named.
+ * @param shown the place that the user has named.
  * @param send uploads the copy. Its history files are then empty stand-ins, because the check needs only their names.
  */
-async function save(values: Values, target: string, shown: string, send?: Send): Promise<readonly string[]> {
+async function save(values: Values, target: string, shown: string, send?: Send): Promise<Outcome> {
   const source = brokerDataOf(values);
   const identity = identityIn(source);
   const { broker } = identity;
@@ -134,7 +135,7 @@ async function save(values: Values, target: string, shown: string, send?: Send):
     const saved = await (send?.(about, pathsIn(target).map(opened), problems) ?? writeManifest(target, about));
     const result = { problems, ...saved, incomplete: incompleteGroups(copy.plan), accepted: history.accepted };
     process.stdout.write(values.switch('json') ? jsonLine(result) : textOf(shown, result));
-    return result.problems;
+    return { problems: result.problems, lacks: missingGroups(copy.plan) };
   });
 }
 
@@ -155,16 +156,17 @@ function identityIn(source: string): Identity {
   return identity;
 }
 
-interface Result extends Manifest, MissingHistory {
+interface Result extends Manifest, MissingHistory, Partial<Omit<Uploaded, keyof Manifest | 'problems'>> {
   readonly incomplete: readonly GroupId[];
-  readonly uploadedBytes?: number;
 }
 
 function textOf(target: string, result: Result): string {
-  const { broker, cluster, files, incomplete, problems, accepted, uploadedBytes } = result;
+  const { broker, cluster, files, incomplete, problems, accepted, uploadedBytes, unreadBytes, replacedPieces } = result;
   const verdict = problems.length === 0 ? 'checked' : 'with problems';
   const sent = uploadedBytes === undefined ? '' : `; uploaded ${sizeText(uploadedBytes)}`;
   const lines = [`saved ${broker} of cluster ${cluster} in ${target}: ${files.length} files, ${verdict}${sent}`];
+  if (unreadBytes) lines.push(`${sizeText(unreadBytes)} of the saved history was not read back this time`);
+  if (replacedPieces) lines.push(`The store had damaged ${replacedPieces} of the pieces. They were uploaded again`);
   if (incomplete.length > 0)
     lines.push(`This backup lacks all or part of ${incomplete.join(', ')}. Back up other brokers, too`);
   return `${[...lines, ...accepted].join('\n')}\n`;

@@ -84,12 +84,17 @@ async function runCommand(command: string, backup: string): Promise<string[]> {
     : [`the command of --after has ended with ${code ?? signal}${lastLine ? `: ${lastLine}` : ''}`];
 }
 
-/** Makes a backup in `target`, and resolves to its problems. */
-type Save = (target: string) => Promise<readonly string[]>;
-
-export interface Saved {
-  readonly place: string;
+export interface Outcome {
   readonly problems: readonly string[];
+  /** The shards that the broker does not have. */
+  readonly lacks: readonly string[];
+}
+
+/** Makes a backup in `target`. */
+type Save = (target: string) => Promise<Outcome>;
+
+export interface Saved extends Outcome {
+  readonly place: string;
 }
 
 export async function saveInFolder({ directory, keep }: Nightly, broker: string, save: Save): Promise<Saved> {
@@ -100,16 +105,17 @@ export async function saveInFolder({ directory, keep }: Nightly, broker: string,
   const unfinished = `${broker}.part`;
   const incomplete = `${broker}.incomplete`;
   prune(directory, unfinished);
-  const problems = await save(folderOf(unfinished)).catch((error: unknown) => {
+  const saved = await save(folderOf(unfinished)).catch((error: unknown) => {
     prune(directory, unfinished);
     throw error;
   });
+  const { problems } = saved;
   // A backup with problems is better than none, but must not push a good one out.
   const folder = folderOf(problems.length === 0 ? broker : incomplete);
   renameSync(folderOf(unfinished), folder);
   if (problems.length === 0) prune(directory, broker, keep - 1, folder);
   prune(directory, incomplete, 0, folder);
-  return { place: folder, problems };
+  return { place: folder, problems, lacks: saved.lacks };
 }
 
 export async function runNightly(values: Values, saveNext: (nightly: Nightly) => Promise<Saved>): Promise<number> {
@@ -117,14 +123,15 @@ export async function runNightly(values: Values, saveNext: (nightly: Nightly) =>
   const { directory, command } = nightly;
   const isWatched = isInstalledAs('backup', values);
   const hasAnswered = isWatched && (await reportBackup({ event: 'started', directory }));
-  const problems = await saveNext(nightly)
-    .then(async (saved) => [
-      ...saved.problems,
-      ...(command === undefined ? [] : await runCommand(command, saved.place)),
-    ])
-    .catch((error: unknown) => [describeError(error)]);
+  const { problems, lacks } = await saveNext(nightly)
+    .then(async (saved): Promise<Outcome> => {
+      const afterwards = command === undefined ? [] : await runCommand(command, saved.place);
+      return { problems: [...saved.problems, ...afterwards], lacks: saved.lacks };
+    })
+    .catch((error: unknown): Outcome => ({ problems: [describeError(error)], lacks: [] }));
   for (const problem of problems) hint(`vedette: ${problem}`);
   const isReported =
-    isWatched && (await reportBackup({ event: 'ended', directory, problem: problems.join('; ') }, hasAnswered));
+    isWatched &&
+    (await reportBackup({ event: 'ended', directory, problem: problems.join('; '), lacks: [...lacks] }, hasAnswered));
   return problems.length === 0 ? 0 : isReported ? REPORTED_FAILURE : 1;
 }

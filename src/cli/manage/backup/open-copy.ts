@@ -24,3 +24,7 @@ export function openCopy(directory: string, self: BrokerId): OpenCopy {
 /** The groups of which the broker may not have all data. In a large cluster, each broker has only some of the shards. */
 export const incompleteGroups = ({ groups }: RecoveryPlan): GroupId[] =>
   groups.filter(({ risk }) => risk !== null).map(({ group }) => group);
+
+/** The groups of which the broker is no member. Other risks pass by themselves, as when a replica catches up. */
+export const missingGroups = ({ groups }: RecoveryPlan): GroupId[] =>
+  groups.filter(({ risk }) => risk === 'nothing' || risk === 'outsider').map(({ group }) => group);

@@ -31,6 +31,8 @@ export const upkeep = {
     /** A backup stores files in pieces of this size. Those of the log are smaller, because its last piece is uploaded again. */
     pieceBytes: 4 * MIB,
     logPieceBytes: 256 * KIB,
+    /** A backup reads about this much of the saved history back, a different part each day. */
+    readBackBytes: 256 * MIB,
     /** The list of a backup, which takes about 250 bytes a file. A backup with a longer one fails. */
     objectBytesMax: 256 * MIB,
     /** A restored cluster deletes no backup of the former one that is younger than this. */

@@ -3,7 +3,7 @@
 import type { StoredKind } from '../control/document-kind.ts';
 import type { Millis } from '../../base/ids.ts';
 import { limits } from '../../base/limits.ts';
-import { ageText } from '../../base/text/units.ts';
+import { ageText, shortList } from '../../base/text/units.ts';
 
 export interface CertificateReport {
   /** The name that browsers use, or the file. */
@@ -28,6 +28,8 @@ export interface BackupReport {
   readonly directory: string;
   /** With `ended`: why it has failed. */
   readonly problem?: string;
+  /** With `ended`: the shards that its broker does not have. */
+  readonly lacks?: readonly string[];
 }
 
 export interface ScheduledBackup {
@@ -39,6 +41,8 @@ export interface ScheduledBackup {
   /** The reason why the last one has failed; empty if it has not. */
   readonly problem: string;
   readonly isRunning?: true;
+  /** The shards that the last good one lacks. Missing before the first, and if release 0.5.0 has made it. */
+  readonly lacks?: readonly string[];
 }
 
 /** A time in which no broker ran. */
@@ -68,17 +72,32 @@ export const isAnswering = ({ seenMs }: RunningDashboard, now: Millis): boolean 
 export function afterReport(before: ScheduledBackup | undefined, report: BackupReport, now: Millis): ScheduledBackup {
   const { event, directory, problem = '' } = report;
   const savedMs = before?.savedMs ?? null;
+  const lacks = event === 'ended' && problem === '' ? report.lacks : before?.lacks;
+  const kept = { directory, savedMs, ...(lacks && { lacks }) };
   if (event === 'ended')
-    return { directory, dueMs: before?.dueMs ?? now + backupDueMs, savedMs: problem === '' ? now : savedMs, problem };
-  const next = { directory, dueMs: now + backupDueMs, savedMs, problem: before?.problem ?? '' };
+    return { ...kept, dueMs: before?.dueMs ?? now + backupDueMs, savedMs: problem === '' ? now : savedMs, problem };
+  const next = { ...kept, dueMs: now + backupDueMs, problem: before?.problem ?? '' };
   if (event === 'scheduled') return next;
   return { ...next, isRunning: true, ...(before?.isRunning && { problem: 'the last one was interrupted' }) };
 }
 
-/** Follows "The backup of BROKER". Empty if all is well. */
-export function backupProblem({ dueMs, savedMs, problem }: ScheduledBackup, now: Millis): string {
+function ownProblem({ dueMs, savedMs, problem }: ScheduledBackup, now: Millis): string {
   if (now <= dueMs) return problem === '' ? '' : `has failed: ${problem}`;
   return `is late: ${savedMs === null ? 'none has been made' : `the last one was made ${ageText(now - savedMs)} ago`}`;
+}
+
+/** The texts follow "The backup of BROKER", and are empty if all is well. Only the first broker tells of the shards that no backup has. */
+export function backupProblems(backups: ReadonlyMap<string, ScheduledBackup>, now: Millis): Map<string, string> {
+  const problems = new Map(Array.from(backups, ([broker, backup]) => [broker, ownProblem(backup, now)]));
+  const [first = ''] = [...backups.keys()].sort();
+  const isInNone = (shard: string) => [...backups.values()].every(({ lacks }) => lacks?.includes(shard));
+  const unsaved = backups.get(first)?.lacks?.filter(isInNone) ?? [];
+  if (unsaved.length > 0 && problems.get(first) === '')
+    problems.set(
+      first,
+      `lacks ${shortList(unsaved, 5)}, and so does every other. Run "vedette install backup" on more brokers`,
+    );
+  return problems;
 }
 
 const minuteText = (ms: Millis): string => new Date(ms).toISOString().slice(0, 16).replace('T', ' ');

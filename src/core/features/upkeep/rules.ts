@@ -24,7 +24,7 @@ export const UPKEEP_RULES: Entries = {
     threshold: 0.5,
     // A server that was switched off begins its missed backup when it starts.
     for: '1m',
-    words: 'A nightly backup has failed, or is late',
+    words: 'A nightly backup has failed or is late, or no backup has some shard',
     message: 'The backup of broker {host} {reason}',
     why: '`journalctl -u vedette-backup` shows the last runs, and `systemctl start vedette-backup` makes another.',
   },

@@ -18,6 +18,7 @@ import { limits } from '../../../../core/base/limits.ts';
 import { forEachConcurrently } from '../../../../streams/concurrency.ts';
 import { type Manifest, parseManifest } from '../manifest.ts';
 import { type Cipher, createCipher } from './cipher.ts';
+import type { ListedObject } from '../../../../actors/transports/s3/answers.ts';
 
 export interface Archive {
   readonly bucket: Bucket;
@@ -36,6 +37,8 @@ export interface ListName {
 
 const HEAD = 'vedette.json';
 const FORMAT = 1;
+/** More than one, because a list may be damaged, too. */
+const LISTS_TRIED = 3;
 const headShape = z.object({ format: z.int(), cluster: z.string().max(100), check: z.string() });
 type Head = z.infer<typeof headShape>;
 
@@ -63,16 +66,34 @@ export function parseHead(text: string, place: string): Head {
   throw refused(`${place}/${HEAD} is damaged, or was made by a newer version of vedette or by another program`);
 }
 
-async function readHead(bucket: Bucket): Promise<Head | null> {
-  const object = await bucket.get(HEAD);
-  return object === null ? null : parseHead(object.toString(), bucket.name);
+/** Returns the error in place of a head that cannot be read. @throws VedetteError if a newer version has written it. */
+async function readHead(bucket: Bucket): Promise<Head | VedetteError | null> {
+  const text = (await bucket.get(HEAD))?.toString();
+  try {
+    return text === undefined ? null : parseHead(text, bucket.name);
+  } catch (error) {
+    if (Number(/"format":(\d+)/.exec(text ?? '')?.[1]) > FORMAT) throw error;
+    return error as VedetteError;
+  }
 }
 
-function checkHead({ bucket, cipher }: Archive, head: Head, cluster: string): void {
+/** Null if the head is that of this cluster and this passphrase. */
+function problemOf({ bucket, cipher }: Archive, head: Head | VedetteError, cluster: string): VedetteError | null {
+  if (head instanceof VedetteError) return head;
   if (head.cluster !== cluster)
-    throw refused(`${bucket.name} has the backups of another cluster, ${head.cluster}. Use another prefix`);
+    return refused(`${bucket.name} has the backups of another cluster, ${head.cluster}. Use another prefix`);
   if (head.check !== checkOf(cipher))
-    throw refused(`the passphrase is wrong: the backups in ${bucket.name} were made with another --passphrase-file`);
+    return refused(`the passphrase is wrong: the backups in ${bucket.name} were made with another --passphrase-file`);
+  return null;
+}
+
+/** A list that can be decrypted proves the cluster and the passphrase, whatever has become of the head. */
+async function opensList(archive: Archive, lists: readonly ListName[]): Promise<boolean> {
+  for (const list of lists.slice(0, LISTS_TRIED)) {
+    const object = await archive.bucket.get(listKey(list));
+    if (object !== null && archive.cipher.decrypt(listKey(list), object) !== null) return true;
+  }
+  return false;
 }
 
 /** For a restore, which writes nothing. */
@@ -80,10 +101,19 @@ export async function openArchive(bucket: Bucket, passphrase: string): Promise<A
   const lists = await listsIn(bucket);
   if (lists.length === 0) throw refused(`there is no backup in ${bucket.name}. Check the bucket and the prefix`);
   const head = await readHead(bucket);
-  if (head === null) throw new VedetteError('DATA_LOSS', `${bucket.name}/${HEAD} is missing`);
-  const archive = { bucket, cipher: createCipher(passphrase, head.cluster) };
-  checkHead(archive, head, head.cluster);
-  return archive;
+  const archiveFor = (cluster: string): Archive => ({ bucket, cipher: createCipher(passphrase, cluster) });
+  const named = head === null || head instanceof VedetteError ? '' : head.cluster;
+  const archive = archiveFor(named);
+  const problem =
+    head === null
+      ? new VedetteError('DATA_LOSS', `${bucket.name}/${HEAD} is missing`)
+      : problemOf(archive, head, named);
+  if (problem === null) return archive;
+  for (const cluster of new Set([named, ...lists.map((list) => list.cluster)])) {
+    const other = archiveFor(cluster);
+    if (await opensList(other, lists)) return other;
+  }
+  throw problem;
 }
 
 export const archiveOf = (bucket: Bucket, passphrase: string, owner: Owner): Archive => ({
@@ -91,7 +121,7 @@ export const archiveOf = (bucket: Bucket, passphrase: string, owner: Owner): Arc
   cipher: createCipher(passphrase, firstIdOf(owner)),
 });
 
-/** Marks a new prefix as this cluster's. Resolves to true if it was new. @throws VedetteError if the cluster may not write there. */
+/** Marks a new prefix as this cluster's, or repairs the mark. Resolves to true if it was new. @throws VedetteError if the cluster may not write there. */
 export async function claim(archive: Archive, owner: Owner): Promise<boolean> {
   const { bucket, cipher } = archive;
   const cluster = firstIdOf(owner);
@@ -99,7 +129,11 @@ export async function claim(archive: Archive, owner: Owner): Promise<boolean> {
   // The list comes first: some stores create a missing bucket at the first write.
   const lists = await listsIn(bucket);
   const head = await readHead(bucket);
-  if (head !== null) checkHead(archive, head, cluster);
+  const problem = head === null ? null : problemOf(archive, head, cluster);
+  const isProven = (head !== null && problem === null) || (await opensList(archive, lists));
+  if (!isProven && problem !== null) throw problem;
+  if (!isProven && lists.length > 0)
+    throw refused(`the backups in ${bucket.name} are of another cluster, or were made with another --passphrase-file`);
   // A restore that was only a trial must not push out the backups of the real cluster.
   const ownFirst = lists.findLast((list) => list.cluster === owner.cluster);
   const ofFormer = lists.find((list) => owner.formerly.some((id) => id === list.cluster));
@@ -107,10 +141,9 @@ export async function claim(archive: Archive, owner: Owner): Promise<boolean> {
     throw refused(
       `this cluster was restored from ${ofFormer.cluster}, which has made backups in ${bucket.name} since. Use another prefix`,
     );
-  if (head !== null) return false;
-  if (lists[0] !== undefined) await readList(archive, lists[0]);
+  if (head !== null && problem === null) return false;
   await bucket.put(HEAD, Buffer.from(`${JSON.stringify({ format: FORMAT, cluster, check: checkOf(cipher) })}\n`));
-  return true;
+  return lists.length === 0;
 }
 
 /** The newest comes first. */
@@ -124,10 +157,10 @@ export async function listsIn(bucket: Bucket): Promise<ListName[]> {
   return lists.sort((a, b) => (listKey(a) < listKey(b) ? 1 : -1));
 }
 
-export async function* piecesIn(bucket: Bucket): AsyncIterable<{ readonly name: string; readonly bytes: number }> {
-  for await (const { key, bytes } of bucket.list('pieces/')) {
-    const name = /^pieces\/([\da-f]{32})\.piece$/.exec(key)?.[1];
-    if (name !== undefined) yield { name, bytes };
+export async function* piecesIn(bucket: Bucket): AsyncIterable<ListedObject & { readonly name: string }> {
+  for await (const object of bucket.list('pieces/')) {
+    const name = /^pieces\/([\da-f]{32})\.piece$/.exec(object.key)?.[1];
+    if (name !== undefined) yield { name, ...object };
   }
 }
 

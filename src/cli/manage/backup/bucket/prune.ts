@@ -36,7 +36,10 @@ export async function pruneBucket(ports: Archive & LockPorts, keep: number): Pro
       } catch (error) {
         // Another broker has just removed the list, and prunes next. Any list that was not read may need any piece.
         if (error instanceof VedetteError && error.code === 'NOT_FOUND') return;
-        throw error;
+        // No restore can use a damaged list. Its own broker removes it, which has just made a good one.
+        const isOwn = own.slice(1).some((one) => listKey(one) === listKey(list));
+        if (!(isOwn && error instanceof VedetteError && error.code === 'DATA_LOSS')) throw error;
+        await bucket.remove(listKey(list));
       }
     await transferEach([...unused], async (name) => {
       lock.check();

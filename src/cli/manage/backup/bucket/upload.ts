@@ -1,4 +1,4 @@
-// Adds one backup to a bucket: the pieces that it lacks, and then the list.
+// Adds one backup to a bucket: the pieces that are missing or damaged, and then the list.
 import { createHash } from 'node:crypto';
 import { readSync } from 'node:fs';
 import { basename } from 'node:path';
@@ -8,21 +8,11 @@ import { parseHistoryFile } from '../../../../core/data/history/files.ts';
 import type { Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
 import { sizeText } from '../../../../core/base/text/units.ts';
-import { isHistoryFile, isLog, type OpenFile } from '../data-files.ts';
+import { isLog, type OpenFile } from '../data-files.ts';
 import { type About, bytesOf, type Manifest, manifestOf, type SavedFile, timeText } from '../manifest.ts';
-import {
-  type Archive,
-  claim,
-  listKey,
-  listsIn,
-  pieceKey,
-  piecesIn,
-  readList,
-  timeOf,
-  transferEach,
-} from './archive.ts';
-import { ADDED_BYTES } from './cipher.ts';
+import { type Archive, claim, listKey, listsIn, pieceKey, timeOf, transferEach } from './archive.ts';
 import { type Lock, type LockPorts, withLock } from './locks.ts';
+import { findStoredPieces, type StoredPieces } from './stored-pieces.ts';
 
 export interface UploadPorts extends Archive, LockPorts {
   readonly progress: (text: string) => void;
@@ -32,6 +22,9 @@ type Source = Pick<OpenFile, 'path' | 'descriptor' | 'bytes'>;
 
 export interface Uploaded extends Manifest {
   readonly uploadedBytes: number;
+  /** The history that the bucket had, and that was not read back. */
+  readonly unreadBytes: number;
+  readonly replacedPieces: number;
   readonly problems: readonly string[];
 }
 
@@ -45,8 +38,10 @@ export function upload(
   known: readonly string[],
 ): Promise<Uploaded> {
   return withLock(ports, 'saving', async (lock) => {
-    const time = await nextTime(ports, await afterPruning(ports, lock));
-    const { files, damaged, uploadedBytes } = await uploadFiles(ports, sources);
+    const nowMs = await afterPruning(ports, lock);
+    const time = await nextTime(ports, nowMs);
+    const stored = await findStoredPieces(ports, ports.owner, nowMs);
+    const { files, damaged, uploadedBytes } = await uploadFiles(ports, sources, stored);
     const problems = [...known, ...damaged];
     const manifest = manifestOf(about, files);
     const text = Buffer.from(JSON.stringify(manifest));
@@ -65,7 +60,13 @@ export function upload(
       await ports.bucket.remove(key);
       throw error;
     }
-    return { ...manifest, problems, uploadedBytes: uploadedBytes + list.length };
+    return {
+      ...manifest,
+      problems,
+      uploadedBytes: uploadedBytes + list.length,
+      unreadBytes: stored.unreadBytes(),
+      replacedPieces: stored.damagedCount(),
+    };
   });
 }
 
@@ -84,21 +85,8 @@ async function nextTime({ bucket, owner }: UploadPorts, nowMs: Millis): Promise<
   return timeText(last !== undefined && timeOf(last) + 1_000 > nowMs ? timeOf(last) + 1_000 : nowMs);
 }
 
-/** The history files in this broker's last good backup. Within a cluster, a path always has the same rows, so they are not read again. */
-async function savedBefore(ports: UploadPorts): Promise<Map<string, SavedFile>> {
-  const { broker, cluster } = ports.owner;
-  const last = (await listsIn(ports.bucket)).find(
-    (list) => list.isComplete && list.broker === broker && list.cluster === cluster,
-  );
-  const manifest = last === undefined ? null : await readList(ports, last).catch(() => null);
-  return new Map(manifest?.files.filter(isHistoryFile).map((file) => [file.path, file]));
-}
-
-async function uploadFiles(ports: UploadPorts, sources: readonly Source[]) {
+async function uploadFiles(ports: UploadPorts, sources: readonly Source[], stored: StoredPieces) {
   const { bucket, cipher, progress } = ports;
-  const sizes = new Map<string, number>();
-  for await (const { name, bytes } of piecesIn(bucket)) sizes.set(name, bytes);
-  const before = await savedBefore(ports);
   const total = sizeText(bytesOf(sources));
   const files: SavedFile[] = [];
   const damaged: string[] = [];
@@ -114,11 +102,13 @@ async function uploadFiles(ports: UploadPorts, sources: readonly Source[]) {
   /** It is done with `contents` before it waits, so all files share one buffer. History files are compressed already. */
   async function putPiece(contents: Buffer, deflates: boolean): Promise<string> {
     const name = cipher.nameOf(contents);
-    if (deflates ? sizes.has(name) : sizes.get(name) === contents.length + ADDED_BYTES)
-      // The lock's timer must run, however many pieces are there already.
+    const isThere = stored.has(name);
+    const own = isThere ? Buffer.from(contents) : contents;
+    if (isThere && (await stored.isWhole(name)))
+      // The lock's timer must run, however often a piece is repeated.
       return new Promise((done) => setImmediate(done, name));
-    const object = cipher.encrypt(pieceKey(name), contents, deflates);
-    sizes.set(name, object.length);
+    const object = cipher.encrypt(pieceKey(name), own, deflates);
+    stored.add(name);
     await bucket.put(pieceKey(name), object);
     uploadedBytes += object.length;
     return name;
@@ -151,9 +141,8 @@ async function uploadFiles(ports: UploadPorts, sources: readonly Source[]) {
   }
 
   await transferEach(sources, async (source) => {
-    const saved = before.get(source.path);
-    const stored = saved?.pieces?.reduce((sum, name) => sum + (sizes.get(name) ?? 0) - ADDED_BYTES, 0);
-    if (saved === undefined || stored !== source.bytes) return putFile(source);
+    const saved = await stored.savedAs(source.path, source.bytes);
+    if (saved === undefined) return putFile(source);
     files.push(saved);
     advance(saved.bytes);
   });

@@ -22,6 +22,11 @@ export const upkeepSchemas = {
     event: z.enum(['scheduled', 'started', 'ended']),
     directory,
     problem: text.exactOptional().describe('With `ended`: why it has failed.'),
+    lacks: z
+      .array(text.max(20))
+      .max(4_096)
+      .exactOptional()
+      .describe('With `ended`: the shards that its broker does not have.'),
   }),
   Noted: z.object({}),
   Upkeep: z.object({
