@@ -86,6 +86,26 @@ test('requests are counted from logs that the agent itself cannot read', async (
   assert.equal([await isSeen('relay.sock'), await isSeen('logs/relay.sock')], [true, false]);
 });
 
+test("the service that counts lines sees no keys, and reads no file that a user's process may not read", async () => {
+  const pid = (await host.run('systemctl show --value --property=MainPID vedette-logs')).trim();
+  const seen = (path: string) => host.run(`cat /proc/${pid}/root${path} 2>/dev/null; true`);
+  for (const path of ['/etc/shadow', '/etc/vedette/certs/ca.key']) {
+    assert.not.equal(await host.run(`cat ${path}`), '');
+    assert.is(await seen(path), '');
+  }
+
+  const request = `echo '10.0.0.1 - - [01/Jan/2027:10:00:00 +0000] "GET / HTTP/1.1" 200 5 "-" "curl"'`;
+  await host.run('useradd guest && install -m 622 /dev/null /srv/drop.log && install -o guest /dev/null /srv/own.log');
+  await host.write(
+    '/srv/both.sh',
+    `exec 3>>/srv/drop.log 4>>/srv/own.log; while sleep 1; do ${request} >&3; ${request} >&4; done`,
+  );
+  await host.run('systemd-run --quiet --unit=of-user --uid=guest sh /srv/both.sh');
+  const counts = () => host.run('cat /run/vedette-logs/counts.json');
+  await until("the user's own log is counted", async () => (await counts()).includes('own'), WAIT_MS);
+  assert.not.match(await counts(), 'drop');
+});
+
 test.after(async () => {
   await host.stop();
   await engine.stop();

@@ -101,6 +101,7 @@ LimitCORE=0
 RuntimeDirectory=vedette-logs
 RuntimeDirectoryMode=0750
 InaccessiblePaths=-${CONFIG_DIRECTORY} -${STATE_DIRECTORY}
+InaccessiblePaths=-/etc/shadow -/etc/shadow- -/etc/gshadow -/etc/gshadow- -/etc/ssh -/etc/ssl/private -/etc/letsencrypt
 ${ISOLATION}
 PrivateDevices=yes
 ProtectClock=yes

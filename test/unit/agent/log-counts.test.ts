@@ -1,5 +1,17 @@
 // Which lines `vedette count-logs` gives to its counters. The files are real, and /proc is made up. machines/logs.test.ts has a real host.
-import { appendFileSync, mkdirSync, renameSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  chmodSync,
+  closeSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname } from 'node:path';
 import { Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
@@ -14,6 +26,7 @@ import { tempDirectory } from '../../support/temp.ts';
 
 const test = suite('log counts');
 const ID = 'a'.repeat(64);
+const ROOT = 0;
 const APPENDS = '02001';
 
 function createHost() {
@@ -47,6 +60,7 @@ function createHost() {
     runs(pid: number, program: string, unit: string, paths: readonly string[], flags = APPENDS): void {
       rmSync(`${root}/proc/${pid}`, { recursive: true, force: true });
       append(`/proc/${pid}/stat`, `${pid} (${program}) S 1`);
+      append(`/proc/${pid}/status`, `Uid:\t${ROOT}\n`);
       append(`/proc/${pid}/cgroup`, `0::/system.slice/${unit}\n`);
       mkdirSync(`${root}/proc/${pid}/fd`);
       for (const [at, path] of paths.entries()) {
@@ -110,6 +124,26 @@ test('logs are found at any path, with their unit or container, and are read onc
     'nginx.service /var/log/nginx/access.log: half and whole',
     'web /app/error.log: half and whole',
   ]);
+});
+
+test("a user's process has only its own logs read, whatever it calls itself", async () => {
+  const host = createHost();
+  const modes = { '/own.log': 0o644, '/given.log': 0o600, '/drop.log': 0o622, '/swapped.log': 0o600, '/notes': 0o644 };
+  const paths = Object.keys(modes);
+  host.runs(10, 'nginx', 'user@4242.service', paths);
+  writeFileSync(`${host.root}/proc/10/status`, 'Uid:\t4242\t0\t0\t0\nGid:\t4242\n');
+  for (const [at, [path, mode]] of Object.entries(modes).entries()) {
+    chmodSync(host.root + path, mode);
+    // At the moment of the check, the descriptor was that of another file.
+    const descriptor = openSync(host.root + (path === '/swapped.log' ? '/own.log' : path), 'a');
+    writeFileSync(`${host.root}/proc/10/fdinfo/${at + 3}`, readFileSync(`/proc/self/fdinfo/${descriptor}`));
+    closeSync(descriptor);
+  }
+  host.start();
+  await host.pass(2);
+  for (const path of paths) host.append(path, `GET ${path}\n`);
+  await host.pass(2);
+  assert.equal(host.lines.map(({ text }) => text).sort(), ['GET /given.log', 'GET /own.log']);
 });
 
 test('a log that appears later keeps its name through a rename, a truncation and a new date', async () => {

@@ -4,7 +4,7 @@
 import { hash32 } from '../../base/hash.ts';
 import { logFailures } from '../../base/limits/log-failures.ts';
 import type { LineCounter, LogSource } from '../log-counts.ts';
-import { OF_CONTAINER, plainText } from '../log-lines/lines.ts';
+import { OF_CONTAINER, plainText, quotedText } from '../log-lines/lines.ts';
 import { isSure, namesFailure, templateOf } from './template.ts';
 
 interface KindCount {
@@ -55,7 +55,7 @@ export function createFailureCounter({ withText }: { readonly withText: boolean 
       const isMost = good - (kinds.get(id)?.good ?? good) <= logFailures.goodLinesMax;
       // A program that never logs its successes may have many.
       const isGrave = isSure(template) || (isMost && (good > logFailures.goodLinesMax || namesFailure(template)));
-      setNewest(kinds, id, { source, lines, good, isGrave, text: withText ? text : '' });
+      setNewest(kinds, id, { source, lines, good, isGrave, text: withText ? quotedText(written) : '' });
       return true;
     },
     counts: () => Object.fromEntries(kinds),

@@ -1,6 +1,7 @@
 // Lines of a journal as plain text of a limited size. Agents make them so, and brokers do it again, because they do not trust agents.
 import type { Millis } from '../../base/ids.ts';
 import { limits } from '../../base/limits.ts';
+import { maskSecrets } from './secrets.ts';
 
 export interface Line {
   readonly atMs: Millis;
@@ -37,6 +38,9 @@ export function plainText(written: string, lengthMax: number = lineLengthMax): s
   return (text.length > lengthMax ? `${text.slice(0, lengthMax - 1)}…` : text).replace(UNPRINTABLE, '\ufffd');
 }
 
+/** The text for an alert. Secrets are masked before it is cut, because a part of one may not be recognized. */
+export const quotedText = (written: string): string => plainText(maskSecrets(plainText(written, 2 * lineLengthMax)));
+
 interface SentLine {
   readonly atMs?: Millis | null;
   readonly text?: string | null;
@@ -44,7 +48,7 @@ interface SentLine {
 
 export const plainLine = ({ atMs, text }: SentLine): Line => ({
   atMs: Math.min(Math.max(atMs || 0, 0), TIME_MAX),
-  text: plainText(text ?? ''),
+  text: quotedText(text ?? ''),
 });
 
 const bytesOf = ({ text }: Line): number => new TextEncoder().encode(text).length;

@@ -1,11 +1,12 @@
 // Finds log files among the files that processes have open for writing. So no server's configuration is parsed, and each file has its unit or
 // container. A user who may not look at other processes still finds the files in the usual directories.
-import { constants, existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { describeFileError } from '../../../../core/base/errors.ts';
 import type { Millis } from '../../../../core/base/ids.ts';
 import { logCounts } from '../../../../core/base/limits/log-counts.ts';
 import { parseOwnerCgroup } from '../../../../core/host/programs/process-files.ts';
 import { namesIn, readText, targetOf } from '../host/files.ts';
+import { descriptorAt, isSystemUser, userOf, type Writing } from './own-log.ts';
 
 export interface FoundFile {
   /** The path as its program sees it. */
@@ -16,6 +17,8 @@ export interface FoundFile {
   readonly unit: string;
   /** '' outside a container. */
   readonly containerId: string;
+  /** Missing if its program is not known. */
+  readonly writing?: Writing;
 }
 
 interface Writer {
@@ -41,11 +44,6 @@ const NO_LOG =
 
 const keyOf = ({ unit, containerId, path }: FoundFile): string => `${unit} ${containerId} ${path}`;
 
-function isWritten(info: string): boolean {
-  const flags = Number.parseInt(/^flags:\s*(\d+)/m.exec(readText(info))?.[1] ?? '0', 8);
-  return (flags & (constants.O_WRONLY | constants.O_APPEND)) !== 0;
-}
-
 function monitoredBy(place: string): [string, string] {
   const words = readText(`${place}/cmdline`).split('\0');
   return [words[words.indexOf('-c') + 1] ?? '', words[words.indexOf('-n') + 1] ?? ''];
@@ -61,11 +59,15 @@ export function createFileFinder(root: string) {
   /** @param known the files that other processes have. Workers inherit those of their parent. */
   function lookAt(pid: string, now: Millis, known: ReadonlyMap<string, FoundFile>): Writer {
     const place = `${root}/proc/${pid}`;
-    const [, program = '', parent = ''] = /\((.*)\) [^Z] (\d+)/s.exec(readText(`${place}/stat`)) ?? [];
+    const [, name = '', parent = ''] = /\((.*)\) [^Z] (\d+)/s.exec(readText(`${place}/stat`)) ?? [];
+    const user = userOf(place);
     const owner = ownerOf(place);
     const idOf = (container: typeof ownContainer) => container?.id || container?.name || '';
     const containerId = idOf(owner?.container) === idOf(ownContainer) ? '' : idOf(owner?.container);
     const unit = owner?.unit.endsWith('.service') ? owner.unit : '';
+    // Users run Podman, and containers have users of their own. Their files must pass own-log.ts all the same.
+    const isNameTrusted = isSystemUser(user) || name === 'conmon' || (containerId !== '' && WEB_SERVERS.has(name));
+    const program = isNameTrusted ? name : '';
     const monitored = program === 'conmon' ? monitoredBy(place) : null;
     const isServer = WEB_SERVERS.has(program) && writers.get(parent)?.program !== program;
     const isLogger = isServer || monitored !== null || program === 'dockerd' || SYSLOG.test(program);
@@ -81,7 +83,9 @@ export function createFileFinder(root: string) {
       const ofEngine = ofDocker ? 'docker' : monitored && 'podman';
       const format = ofEngine ?? (SYSLOG.test(program) ? 'syslog' : 'plain');
       const file: FoundFile = { path, link, format, unit, containerId: ofDocker ?? monitored?.[0] ?? containerId };
-      return !known.has(keyOf(file)) && isWritten(`${place}/fdinfo/${descriptor}`) ? file : [];
+      if (known.has(keyOf(file))) return [];
+      const writing = { user, ...descriptorAt(`${place}/fdinfo/${descriptor}`) };
+      return writing.isWritten ? { writing, ...file } : [];
     }
 
     const firstSeenAt = writers.get(pid)?.firstSeenAt ?? now;

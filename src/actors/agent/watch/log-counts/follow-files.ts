@@ -1,11 +1,12 @@
 // Reads what is added to log files. A file is known by its inode, so it is read once under all its names, and to its end after a rotation.
-import { closeSync, constants, fstatSync, lstatSync, openSync, readSync, statSync } from 'node:fs';
+import { closeSync, constants, fstatSync, lstatSync, openSync, readSync, type Stats, statSync } from 'node:fs';
 import { describeFileError } from '../../../../core/base/errors.ts';
 import type { Millis } from '../../../../core/base/ids.ts';
 import { logCounts } from '../../../../core/base/limits/log-counts.ts';
 import type { Batch, LogSource } from '../../../../core/host/log-counts.ts';
 import type { Clock } from '../../../../streams/time/clock.ts';
 import type { FoundFile } from './find-files.ts';
+import { isOwnLog, isSystemUser } from './own-log.ts';
 
 type NamedFile = FoundFile & { readonly source: LogSource };
 export type FileBatch = Batch & Pick<FoundFile, 'format'>;
@@ -21,6 +22,7 @@ interface Followed {
 
 const { roundBytesMax, lineLengthMax, filesMax, closedKeptMs } = logCounts;
 const NEWLINE = 10;
+const idOf = ({ dev, ino }: Stats): string => `${dev} ${ino}`;
 const isGuessed = ({ link, path }: FoundFile): boolean => link === path;
 
 export function followFiles(clock: Clock) {
@@ -33,16 +35,22 @@ export function followFiles(clock: Clock) {
     // The user of a web server can make links in the usual directories.
     const stat = (isGuessed(file) ? lstatSync : statSync)(file.link, { throwIfNoEntry: false });
     if (!stat?.isFile()) return;
-    const id = `${stat.dev} ${stat.ino}`;
+    const id = idOf(stat);
     const known = followed.get(id);
     const usedAt = clock.monotonic();
     if (known !== undefined) {
       known.usedAt = usedAt;
-      if (isGuessed(known.file)) known.file = file;
+      // Only a system's user may give its name to a server's log.
+      if (isGuessed(known.file) && file.writing !== undefined && (isSystemUser(file.writing.user) || file.containerId))
+        known.file = file;
       return;
     }
     if (followed.size >= filesMax) throw new Error(`more than ${filesMax} log files are open`);
     const descriptor = openSync(file.link, constants.O_NONBLOCK | (isGuessed(file) ? constants.O_NOFOLLOW : 0));
+    // The link may have led to another file since it was checked.
+    const opened = fstatSync(descriptor);
+    if (idOf(opened) !== id || (file.writing !== undefined && !isOwnLog(file.writing, descriptor, opened)))
+      return closeSync(descriptor);
     // A file that was closed here is older than this, so no line is read twice.
     const isNew = stat.birthtimeMs > Math.max(startedMs, clock.now() - closedKeptMs);
     const offset = isNew ? 0 : stat.size;
