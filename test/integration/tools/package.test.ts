@@ -119,9 +119,9 @@ test('a program imports the modules of release 0.5.0 by their old paths, with th
     import type { Json } from 'vedette/dist/src/actors/api/table/json.js';
     export type { Routable } from 'vedette/dist/src/core/alerts/stages.js';
     export type { Receiver } from 'vedette/dist/src/core/alerts/receiver.js';
-    export const id: Json<'Host'>['id'] = 'web-1';
+    export const id: Json<'Host'>['hostId'] = 'web-1';
     // @ts-expect-error An id is a text.
-    export const wrong: Json<'Host'>['id'] = 1;`;
+    export const wrong: Json<'Host'>['hostId'] = 1;`;
   writeFileSync(join(directory, 'old.mts'), program);
   const flags = ['--noEmit', '--strict', '--module', 'nodenext', '--target', 'es2022'];
   run(process.execPath, [resolve('node_modules/typescript/bin/tsc'), ...flags, 'old.mts'], directory);

@@ -272,7 +272,9 @@ test('an internal error is one line with its place in the source code', async ()
   };
   const [line, trace] = await Promise.all([failure(''), failure('1')]);
   const place =
-    /^vedette: internal error at src\/cli\/common\/host-labels\.ts:(\d+): TypeError: .*VEDETTE_STACK=1.*\n$/.exec(line);
+    /^vedette: internal error at src\/cli\/run\/agent\/host-labels\.ts:(\d+): TypeError: .*VEDETTE_STACK=1.*\n$/.exec(
+      line,
+    );
   assert.ok(place, line);
   assert.match(
     readFileSync('src/cli/run/agent/host-labels.ts', 'utf8').split('\n')[Number(place[1]) - 1] ?? '',

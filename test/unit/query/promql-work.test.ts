@@ -1,5 +1,6 @@
 // level: slow
 // runs: in spare time
+// compile: never
 // No query holds the event loop (core/base/work.ts). V8 counts the blocks of code that run between two chances to pause, so the test does not
 // depend on time, nor on the figures that the work reports about itself.
 // watchdog: 180s

@@ -141,7 +141,7 @@ test('adapters, comments, and dates from a given time are allowed', () => {
     'src/core/base/c.ts': "const metric = 'system.process.count';",
     'src/actors/base/stores/redis.ts': "import Redis from 'ioredis';",
     'src/actors/cluster/shard/s.ts': "import { r } from '../raft/raft-group.ts';",
-    'scenarios/engine/run/r.ts': "import type { HttpServer } from '../../../src/actors/transports/http-server.ts';",
+    'scenarios/engine/world/r.ts': "import type { HttpServer } from '../../../src/actors/transports/http-server.ts';",
     'scenarios/engine/live/l.ts': "import { startHttpServer } from '../../../src/actors/transports/http-server.ts';",
   });
   assert.is(status, 0, said.join());
