@@ -12,7 +12,7 @@ function placeIn(stack: string): string | undefined {
     .split('\n')
     .filter((line) => /^\s+at /.test(line) && line.includes(root))
     .map((line) => line.slice(line.indexOf(root) + root.length).replace(/:\d+\)?$/, ''))
-    .find((place) => !/^node_modules\/|\bcore\/assert\./.test(place));
+    .find((place) => !/^node_modules\/|\bcore\/base\/assert\./.test(place));
 }
 
 function describe(error: unknown): string {

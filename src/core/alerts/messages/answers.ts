@@ -5,7 +5,7 @@ import { kindOf } from '../receivers/all.ts';
 import { type Answer, type Fault, faultOfStatus } from '../receivers/kind.ts';
 import type { ReceiverKind } from '../receivers/kind-names.ts';
 
-export type { Answer, Fault, Reply };
+export type { Answer, Fault, Reply } from '../receivers/kind.ts';
 
 export interface Failure {
   readonly fault: Fault;
