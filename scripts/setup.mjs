@@ -12,13 +12,15 @@ import { fileURLToPath } from 'url';
 const thisFile = fileURLToPath(import.meta.url);
 
 /** rolldown and Vite need these versions. The built program needs only the one in `engines` of package.json. */
-function canBuild(major, minor) {
+export function canBuild() {
+  const version = process.versions.node.split('.').map(Number);
+  const major = version[0];
+  const minor = version[1];
   return (major === 20 && minor >= 19) || (major === 22 && minor >= 12) || major > 22;
 }
 
 export function checkNode() {
-  const version = process.versions.node.split('.').map(Number);
-  if (canBuild(version[0], version[1])) return;
+  if (canBuild()) return;
   process.stderr.write(
     '✘ To build vedette, you need Node.js 22.12 or newer, or 20.19 or a later 20. This is ' +
       process.versions.node +

@@ -283,9 +283,9 @@ async function runUp(values: Values): Promise<number> {
   const lock = await afterEarlierRun(EARLIER_RUN_MS, () => waiting.lock(join(data, 'lock')));
   try {
     await afterEarlierRun(isNew ? 0 : patienceMs, async () => {
-      await checkPorts(plan);
-      // A process closes its ports before it leaves its directory.
+      // The locks come first: another port does not help while an earlier process has the directory.
       for (const path of locksOf(plan, data)) if (disk.exists(path)) waiting.lock(path).release();
+      await checkPorts(plan);
     });
     return await supervise(plan, (id) => departedFounders(disk, data, [id]).has(id));
   } finally {
