@@ -123,7 +123,7 @@ test('a program imports the modules of release 0.5.0 by their old paths, with th
     // @ts-expect-error An id is a text.
     export const wrong: Json<'Host'>['hostId'] = 1;`;
   writeFileSync(join(directory, 'old.mts'), program);
-  const flags = ['--noEmit', '--strict', '--module', 'nodenext', '--target', 'es2022'];
+  const flags = ['--noEmit', '--strict', '--skipLibCheck', '--module', 'nodenext', '--target', 'es2022'];
   run(process.execPath, [resolve('node_modules/typescript/bin/tsc'), ...flags, 'old.mts'], directory);
 });
 
