@@ -13,12 +13,14 @@ import { redis } from './redis.ts';
 import { sites } from './sites.ts';
 import { traffic } from './traffic.ts';
 import { units } from './units.ts';
+import { whole } from './whole.ts';
 
 export const GROUPS: Readonly<Record<string, readonly Host[]>> = {
   servers: [postgresql, mariadb, redis, nginx, containers, units, programs, disks, sites, doomed, patched],
   traffic,
   postmortems,
   fresh,
+  whole,
 };
 
 export const HOSTS: readonly Host[] = Object.values(GROUPS).flat();
