@@ -130,7 +130,7 @@ export function createSupervisor({ specs, hasLeft, processes, clock, random, ins
         entry.child?.kill();
         return;
       case 'crash':
-        messages.next(`${entry.spec.name} was crashed on request, and stays down until it is healed`);
+        messages.next(`${entry.spec.name} was killed on request, and stays down until it is healed`);
         entry.child?.kill();
         return;
       case 'suspend':

@@ -44,9 +44,9 @@ export function flowsOf(readings: readonly Reading[], id: string) {
 export function rolePill(state: string): Pick<Part, 'state' | 'tone'> {
   if (state === 'unknown') return { state, tone: state };
   const role = roleOf(state);
-  return role === 'leader'
-    ? { state: role, tone: 'lead' }
-    : { state, tone: /candidate/i.test(role) ? 'stand' : 'plain' };
+  if (role === 'leader') return { state: role, tone: 'lead' };
+  if (role === 'preCandidate') return { state: 'pre-candidate', tone: 'stand' };
+  return { state, tone: role === 'candidate' ? 'stand' : 'plain' };
 }
 
 export function brokerPart({ id, report, answeredAtMs }: Json<'MapBroker'>): Part {
