@@ -78,6 +78,8 @@ export interface BrokerPorts {
   readonly holdsFormats?: boolean;
   /** The formats that the broker says it can read; default: all. Simulations use it to stand in for an older release. */
   readonly readsFormats?: readonly Feature[] | undefined;
+  /** True if the monotonic clock goes on while the host sleeps, as on macOS and Windows. */
+  readonly hostSleeps?: boolean;
   /** Sends alert notifications. */
   readonly sendMessage: SendMessage;
   /** The thread that sends `no-writes` while this one is blocked. */

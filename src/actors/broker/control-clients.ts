@@ -65,6 +65,12 @@ function poolOfRules({ broker: { clock }, control, directory, parts: { service }
   return createLocalPool({ ...service, aggregate });
 }
 
+const absencePorts = ({ id, noteFile, hostSleeps = false }: BrokerPorts) => ({
+  self: id,
+  ranUntilMs: savedTimeIn(noteFile)?.clockMs,
+  hostSleeps,
+});
+
 export function createControlClients(ports: ControlClientPorts) {
   const { broker, control, admin, parts, directory, peers, stops } = ports;
   const { id, clock, random, inspector, warn } = broker;
@@ -103,10 +109,9 @@ export function createControlClients(ports: ControlClientPorts) {
   for (const { noteLeader } of [checks.votes, targets]) stops.add(consume(leaderChanges, noteLeader));
   const upkeep = createUpkeep({
     ...documents,
-    self: id,
+    ...absencePorts(broker),
     isLeading,
     hasLeader: () => control.raft.status.leader !== null,
-    ranUntilMs: savedTimeIn(broker.noteFile)?.clockMs,
   });
   stops.add(upkeep);
   const alerts = createAlerts({

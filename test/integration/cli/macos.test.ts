@@ -16,8 +16,8 @@ import { tempDirectory } from '../../support/temp.ts';
 import { until } from '../../support/until.ts';
 
 const NIGHT_MS = 8 * 3_600_000;
-/** Other alerts may be true: nothing was watched in the night, leaders were crashed, and the host of the tests is busy. */
-const FALSE_ALARMS = /offline|down|clock|memory-high|rejected|dropped|duplicate|blind/;
+/** Other alerts may be true: leaders were crashed, and the host of the tests is busy. */
+const FALSE_ALARMS = /offline|down|clock|memory-high|rejected|dropped|duplicate|blind|nothing-watched/;
 
 /** Hardly any memory is free, but 40 % are available. */
 function writeVmStat(): void {
@@ -86,7 +86,8 @@ test('after a night of sleep, rows arrive again, no process was restarted, and n
   writeFileSync('slept', String(NIGHT_MS));
   signalAll(family, 'SIGCONT');
 
-  await laptop.untilRowAfter(Date.now() + NIGHT_MS + 5_000);
+  // The brokers look for a gap every five seconds, and the rules run every three.
+  await laptop.untilRowAfter(Date.now() + NIGHT_MS + 10_000);
   await laptop.findLeader();
   async function isCalm(): Promise<boolean> {
     const list = (await cluster.json('/api/v1/alerts')) as Json<'AlertList'>;

@@ -1,5 +1,6 @@
 // Records a time in which no broker ran. Each broker knows only of its own absence. But a cluster that goes on without a broker records that
 // it is down, and a broker that has missed this entry cannot be the next leader. So the first leader after an outage has no such entry.
+
 import type { ClusterEvent } from '../../../core/features/control/cluster-events.ts';
 import type { BrokerId, Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
@@ -10,6 +11,8 @@ import { repeat } from '../../../streams/time/repeat.ts';
 export interface OutagePorts {
   readonly self: BrokerId;
   readonly ranUntilMs: Millis | undefined;
+  /** True if a pause of the process is most likely the sleep of a laptop, which is no outage. */
+  readonly hostSleeps: boolean;
   readonly isLeading: () => boolean;
   readonly hasLeader: () => boolean;
   readonly events: () => readonly ClusterEvent[];
@@ -41,7 +44,7 @@ export function watchOutages(ports: OutagePorts): { stop(): void } {
 
   function check(): void {
     // A process that was frozen, or whose machine was paused, has not restarted.
-    noteAbsence(clock.monotonic() - checkedAt - CHECK_EVERY_MS);
+    if (!ports.hostSleeps) noteAbsence(clock.monotonic() - checkedAt - CHECK_EVERY_MS);
     checkedAt = clock.monotonic();
     if (absence === null || !ports.hasLeader()) return;
     const { fromMs } = absence;

@@ -1,4 +1,5 @@
 // Keeps the reports of dashboards and backups, and finds out whether all brokers were down.
+
 import type { ControlState } from '../../../core/features/control/control-state.ts';
 import { VedetteError } from '../../../core/base/errors.ts';
 import type { BrokerId, Millis } from '../../../core/base/ids.ts';
@@ -40,7 +41,9 @@ export interface Upkeep extends UpkeepState {
   stop(): void;
 }
 
-export interface UpkeepPorts extends DocumentPorts, Pick<OutagePorts, 'self' | 'isLeading' | 'hasLeader'> {
+export interface UpkeepPorts
+  extends DocumentPorts,
+    Pick<OutagePorts, 'self' | 'isLeading' | 'hasLeader' | 'hostSleeps'> {
   readonly state: Pick<ControlState, 'documents' | 'features' | 'brokers' | 'events'>;
   /** The last time at which this broker is known to have run, before this process. */
   readonly ranUntilMs: Millis | undefined;

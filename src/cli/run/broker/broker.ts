@@ -18,6 +18,7 @@ import { createFreeMemory } from '../../../actors/base/stores/free-memory.ts';
 import type { Identity } from '../../../actors/base/stores/identity.ts';
 import { crc32c, nativeReduce } from '../../../actors/base/stores/native-functions.ts';
 import { createNodeDisk } from '../../../actors/base/stores/disk/node-disk.ts';
+import { platform } from '../../../actors/base/stores/platform.ts';
 import { openQueue } from '../../../actors/base/stores/queue/queue.ts';
 import { openSnapshots } from '../../../actors/base/stores/snapshots/snapshots.ts';
 import { createWaitingDisk } from '../../../actors/base/stores/disk/waiting-disk.ts';
@@ -34,7 +35,7 @@ import { limits } from '../../../core/base/limits.ts';
 import { localAddress } from '../../../core/base/text/units.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
 import { createInspector, type Inspector } from '../../../streams/charts/inspector.ts';
-import { createRandom } from '../../../streams/random.ts';
+import { createRandom, type Random } from '../../../streams/random.ts';
 import { createRealClock, type RealClock } from '../../../streams/time/real-clock.ts';
 import type { Wire } from '../../../streams/wire.ts';
 import { brokerFlags, settingsOf } from './broker-flags.ts';
@@ -167,6 +168,7 @@ async function runBroker(values: Values): Promise<number> {
     memoryBytes: settings.memoryBytes,
     heapBytes: getHeapStatistics().heap_size_limit,
     holdsFormats: values.switch('hold-formats'),
+    hostSleeps: !platform.isLinux,
     freeMemory: faults?.freeMemory ?? freeMemory,
     compute: threads,
     raft,
@@ -176,14 +178,7 @@ async function runBroker(values: Values): Promise<number> {
     history: createHistoryStore({
       disk,
       ...historyDirectories(directory),
-      engine: createEngineClient({
-        id: `${id}/history`,
-        processes: engineProcesses,
-        clock,
-        inspector,
-        warn,
-        random: random.fork('history-process'),
-      }),
+      engine: openEngine(id, clock, inspector, random),
       tools: blockTools,
       clock,
       retention: settings.retention,
@@ -235,6 +230,16 @@ async function runBroker(values: Values): Promise<number> {
   await threads.close();
   return 0;
 }
+
+const openEngine = (id: string, clock: Clock, inspector: Inspector, random: Random) =>
+  createEngineClient({
+    id: `${id}/history`,
+    processes: engineProcesses,
+    clock,
+    inspector,
+    warn,
+    random: random.fork('history-process'),
+  });
 
 const openOwnQueue = (disk: Disk, directory: string, clock: Clock) => ({
   queue: openQueue({ disk, directory, clock, crc32c, warn, limits: limits.agent }),
