@@ -37,7 +37,12 @@ export function names({ holds, heldText = '', text, rule: cause }: Arrival, aler
   const { rule, hostId, labels } = alert;
   const places = placesOf(alert);
   const things = [`${'check' in labels ? 'check' : 'host'} ${hostId}`, `service ${labels['job']}`, ...places];
+  // A message that says that a container is down has named it, also for the alert about its health that follows.
+  const heldCritical = holds?.alerts.filter(
+    (held) => held.rule !== rule && held.host === hostId && held.severity === 'critical',
+  );
   return (
+    heldCritical?.some((held) => places.some((name) => held.text.includes(name))) === true ||
     holds?.alerts.some(
       (held) => held.rule === rule && held.host === hostId && places.every((name) => held.text.includes(name)),
     ) === true ||

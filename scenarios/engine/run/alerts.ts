@@ -21,7 +21,7 @@ export interface SentAlert {
   readonly text: string;
   readonly occasion: string | null;
   readonly holds?: {
-    readonly alerts: readonly Pick<SentAlert, 'rule' | 'host' | 'text'>[];
+    readonly alerts: readonly Pick<SentAlert, 'rule' | 'host' | 'text' | 'severity'>[];
     readonly things: readonly string[];
   };
   /** Takes the place of `holds` in Alertmanager's JSON. */
