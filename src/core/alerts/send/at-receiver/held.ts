@@ -8,7 +8,7 @@ import { isCritical } from '../../../base/severity.ts';
 import { type Hold, isPartOfRoot } from '../../inhibitions/hold.ts';
 import { isHarm } from '../../inhibitions/outage.ts';
 import { kindOf } from '../../receivers/all.ts';
-import { isOwed, reaches } from './reach.ts';
+import { isOwed, isRefusedBy, reaches } from './reach.ts';
 import { replacedAt } from './replaced.ts';
 import { ageOf, type SendState, type Told } from './state.ts';
 
@@ -49,6 +49,8 @@ export function heldAt(alert: Told, name: string, state: SendState): Held | unde
   const { root, row } = hold;
   const settled: Held = { hold, isOwed: isOwed(alert, name, state), untilMs: undefined };
   const knows = alert.notified.includes(name);
+  // No update of the root names an alert that was sent itself. So one that was refused must be tried again.
+  if (isRefusedBy(alert, name) && settled.isOwed && 'shown' in row) return undefined;
   const isTakenWithRoot =
     isPartOfRoot(alert, hold) &&
     alert.beganMs <= (root.acknowledged?.atMs ?? 0) &&

@@ -4,7 +4,7 @@ import { rankOf } from '../../../base/severity.ts';
 import { type AgreedAlert, alertKey } from '../../alert-log.ts';
 import { keepsUp } from '../../alertmanager/routed.ts';
 import type { Timed } from '../stand-ins.ts';
-import type { Routable, SendState } from './state.ts';
+import type { Routable, SendState, Told } from './state.ts';
 
 /** The name under which a worsening ends an acknowledgement. */
 export const BY_WORSENING = 'vedette';
@@ -27,10 +27,13 @@ export function isDue(alert: Routable, name: string, state: SendState): boolean 
   return isTime && !duty.isTakenBefore(alert, name);
 }
 
+export const isRefusedBy = ({ deliveries }: Told, name: string): boolean =>
+  deliveries?.some(({ receiver, refusedVersion }) => receiver === name && refusedVersion > 0) === true;
+
 /** False if the receiver has refused the sender, or its route is muted or slower than that of the alert. */
 export function canCarry(sender: AgreedAlert, alert: Timed, name: string, { receivers, now }: SendState): boolean {
   const { routed, alertmanager } = receivers.get(name) ?? {};
-  if (sender.deliveries.some(({ receiver, refusedVersion }) => receiver === name && refusedVersion > 0)) return false;
+  if (isRefusedBy(sender, name)) return false;
   return !routed || !alertmanager || keepsUp(routed, alertmanager.receiver, sender, alert, now);
 }
 

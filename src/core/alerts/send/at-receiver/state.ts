@@ -8,7 +8,7 @@ import type { Selectable } from '../selection.ts';
 import type { Silence } from '../silence.ts';
 import type { Timed } from '../stand-ins.ts';
 
-export type Told = Timed & Pick<AgreedAlert, 'notified'>;
+export type Told = Timed & Pick<AgreedAlert, 'notified'> & Partial<Pick<AgreedAlert, 'deliveries'>>;
 
 /** An alert need not be recorded yet. */
 export type Routable = Told & Handled & Pick<AgreedAlert, 'state' | 'sinceMs' | 'raisedMs' | 'hold'>;
