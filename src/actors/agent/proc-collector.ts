@@ -108,7 +108,7 @@ export function createProcCollector(ports: ProcCollectorPorts): Collector {
   checkRoot(root, isHostRoot, warn);
   const boot = readWord(path('sys/kernel/random/boot_id'));
   const counters = new SteadyCounters(counterFile?.load(boot));
-  const saveCounters = readEvery(SAVE_EVERY_MS, () => counterFile?.save(boot, counters.text));
+  const saveCounters = readEvery(SAVE_EVERY_MS, () => counterFile?.save(boot, counters.text, true));
   const builder = createSampleBuilder(limits.frames.seriesPerHostMax, createProblemLog('sampling', ports));
   const readMemory = watchMemory(root, isHostRoot ? '1' : 'self');
   const readFilesystems = watchFilesystems(

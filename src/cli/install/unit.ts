@@ -36,6 +36,17 @@ const STOPS_FIRST = `# Units stop in the opposite order, and the agent needs the
 After=dbus.service vedette-broker.service
 `;
 
+const RUNTIME = '/run/vedette-agent';
+/** A killed agent leaves rows there (queue-tails.ts). The host may shut down before the next agent finds them. */
+const KEEP_TAILS = `cd "$0" && for file in */*.q; do [ -s $file ] || [ ! -s ${RUNTIME}/$file ] || cp ${RUNTIME}/$file $file; done`;
+
+const runtimeLines = (data: string): string => `RuntimeDirectory=vedette-agent
+RuntimeDirectoryMode=0750
+RuntimeDirectoryPreserve=yes
+Environment=VEDETTE_RUNTIME_DIRECTORY=${RUNTIME}
+ExecStopPost=-${commandLine(['/bin/sh', '-c', KEEP_TAILS, data])}
+`;
+
 /** All services have these. Code that V8 compiles needs memory that is writable and executable, so MemoryDenyWriteExecute cannot be set. */
 export const SANDBOX = `SystemCallArchitectures=native
 SystemCallErrorNumber=EPERM
@@ -83,7 +94,7 @@ LimitNOFILE=65536
 NotifyAccess=all
 WatchdogSignal=SIGKILL
 
-StateDirectory=vedette/${role}
+${role === 'agent' ? runtimeLines(dataDirectory ?? dataDirectoryOf(role)) : ''}StateDirectory=vedette/${role}
 StateDirectoryMode=0750
 ${isElsewhere ? `ReadWritePaths=${quoted(dataDirectory)}\n` : ''}ProtectSystem=strict
 ${runsScripts ? 'ReadWritePaths=-/tmp -/var/tmp\nEnvironment=TMPDIR=/tmp\n' : ''}${(role === 'agent' ? ['ProtectHome=read-only'] : HIDE_HOST).join('\n')}

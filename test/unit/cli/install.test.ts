@@ -60,6 +60,14 @@ test('services on one host have different users, so that a dashboard cannot read
   }
 });
 
+test("the agent's runtime directory outlasts its process, and a killed agent's rows reach the data directory", () => {
+  const plan = planInstall('agent', new Map([['data', '/srv/my data']]), archive);
+  const unit = textOf(plan, '/etc/systemd/system/vedette-agent.service');
+  assert.match(unit, /\nRuntimeDirectory=vedette-agent\n.*\nRuntimeDirectoryPreserve=yes\n/);
+  assert.match(unit, '\nEnvironment=VEDETTE_RUNTIME_DIRECTORY=/run/vedette-agent\n');
+  assert.match(unit, /\nExecStopPost=-.* cp \/run\/vedette-agent\/.* "\/srv\/my data"\n/);
+});
+
 test('only the agent may ask the kernel about the clock, and it cannot set it', () => {
   const unitOf = (role: 'agent' | 'broker') =>
     textOf(planInstall(role, new Map(), archive), `/etc/systemd/system/vedette-${role}.service`);

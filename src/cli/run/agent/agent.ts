@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { resolve } from 'node:path';
+import { basename, resolve } from 'node:path';
 import { announceChanges } from '../../../actors/agent/watch/changes/announce-changes.ts';
 import { hostFacts } from '../../../actors/agent/watch/host/system.ts';
 import { type CounterFile, counterFileAt } from '../../../actors/agent/watch/host/counter-file.ts';
@@ -15,6 +15,7 @@ import { isSystemError, isUnwritable, type Disk } from '../../../actors/base/sto
 import { crc32c } from '../../../actors/base/stores/native-functions.ts';
 import { createNodeDisk } from '../../../actors/base/stores/disk/node-disk.ts';
 import { hasRecords } from '../../../actors/base/stores/queue/queue-files.ts';
+import { withTails } from '../../../actors/base/stores/queue/queue-tails.ts';
 import { openQueue } from '../../../actors/base/stores/queue/queue.ts';
 import { createWaitingDisk } from '../../../actors/base/stores/disk/waiting-disk.ts';
 import { listSockets } from '../../../actors/transports/host/list-sockets.ts';
@@ -120,6 +121,8 @@ export const agentCommand: Command = {
   run: async (values) => runAgent(withWatched(values)),
 };
 
+/** systemd's own variable will not do: that directory may be shared with other agents, or end with the process. */
+const runtimeDirectory = process.env['VEDETTE_RUNTIME_DIRECTORY'];
 const TEXTFILE_JOB = 'textfile';
 const LINUX_SWITCHES = ['connections', 'certificates', 'count-logs', 'journal', 'node-metrics'];
 
@@ -152,8 +155,8 @@ async function runAgent(values: Values): Promise<number> {
     // With many targets, the heap is large and V8 collects it by itself. A forced collection would pause the agent for seconds.
     if (watchConfig === null) keepHeapSmall(clock);
     const { queueIn, ownDisk, queue, mayWrite } = openQueues(disk, directory, ports);
-    const containers = hasContainers ? startContainers({ ...ports, root: host.root, directory, mayWrite }) : null;
-    const fileOf = (name: string): CounterFile => counterFileAt(`${directory}/${name}`, { mayWrite });
+    const fileOf = (name: string): CounterFile => counterFileAt(`${directory}/${name}`, { mayWrite, runtimeDirectory });
+    const containers = hasContainers ? startContainers({ ...ports, root: host.root, fileOf }) : null;
     const logs = startLogs?.({ clock, warn, containerLogs: containers?.logs });
     const naming = containers && { listContainers: containers.listContainers };
     const counts = counting?.startLogCounts(values, { clock, warn, ...naming }, fileOf);
@@ -179,7 +182,7 @@ async function runAgent(values: Values): Promise<number> {
       listenersFile: fileOf('listeners'),
       noteBackend: counts?.noteBackend,
       ...(tls && { tlsClient: tls.tlsClient, certificatesFile: fileOf('certificates') }),
-      counterFile: counterFileAt(`${directory}/counters`, { mayWrite, warn }),
+      counterFile: counterFileAt(`${directory}/counters`, { mayWrite, warn, runtimeDirectory }),
     });
     const all = found && {
       ...found,
@@ -210,7 +213,7 @@ async function runAgent(values: Values): Promise<number> {
         startChecks: (broker) =>
           checks.startCheckRunner({
             ...{ ...ports, hostId, broker, labels: allLabels, probe: checks.probe },
-            pacesFile: counterFileAt(`${directory}/check-paces`, { mayWrite }),
+            pacesFile: fileOf('check-paces'),
             queue: queueIn(`${directory}/checks`, (message) => warn(`checks: ${message}`)),
           }),
       }),
@@ -233,7 +236,14 @@ function openQueues(disk: Disk, directory: string, { clock, warn }: Pick<LastWor
   makeDataDirectory(disk, directory);
   const waitingDisk = () => createWaitingDisk({ disk, clock, warn, failed: fail, waitsFor: isSystemError });
   const queueIn = (path: string, warnOf = warn, on = waitingDisk()) =>
-    openQueue({ disk: on, directory: path, clock, crc32c, warn: warnOf, limits: limits.agent });
+    openQueue({
+      disk: runtimeDirectory ? withTails(on, `${runtimeDirectory}/${basename(path)}`) : on,
+      directory: path,
+      clock,
+      crc32c,
+      warn: warnOf,
+      limits: limits.agent,
+    });
   // The lock of this queue also covers the schemas and the counters.
   const ownDisk = waitingDisk();
   const queue = queueIn(`${directory}/queue`, warn, ownDisk);

@@ -7,7 +7,7 @@ import {
 } from '../../../actors/agent/watch/containers/containers.ts';
 import { withUnwatched } from '../../../actors/agent/watch/containers/unwatched-services.ts';
 import { countUnwatched } from '../../../actors/agent/watch/containers/unwatched.ts';
-import { counterFileAt } from '../../../actors/agent/watch/host/counter-file.ts';
+import type { CounterFile } from '../../../actors/agent/watch/host/counter-file.ts';
 import { readWord } from '../../../actors/agent/watch/host/files.ts';
 import { runOf } from '../../../actors/agent/watch/units/runs.ts';
 import { findEngine, startOf } from '../../../actors/transports/containers/find-engine.ts';
@@ -23,12 +23,10 @@ export const containersFlag: Flag = {
 interface Ports extends Pick<ContainerPorts, 'clock' | 'inspector' | 'warn'> {
   /** The directory with /proc and /run. */
   readonly root?: string | undefined;
-  /** The agent's data directory. */
-  readonly directory: string;
-  readonly mayWrite: () => boolean;
+  readonly fileOf: (name: string) => CounterFile;
 }
 
-export const startContainers = ({ clock, inspector, warn, root = '', directory, mayWrite }: Ports): ContainerWatcher =>
+export const startContainers = ({ clock, inspector, warn, root = '', fileOf }: Ports): ContainerWatcher =>
   watchEngines({
     root,
     clock,
@@ -39,7 +37,7 @@ export const startContainers = ({ clock, inspector, warn, root = '', directory, 
     startOf: (runtime) => startOf(runtime, root, process.env),
     // With --host-root, the agent watches no units.
     runsUnit: (unit) => root === '' && runOf(root, unit) !== '',
-    fileOf: (runtime) => counterFileAt(`${directory}/containers-${runtime}`, { mayWrite }),
+    fileOf: (runtime) => fileOf(`containers-${runtime}`),
   });
 
 /** @param containers null with --containers off. */

@@ -26,10 +26,10 @@ export function createSlowness(clock: Clock, file?: CounterFile) {
   );
   let savedAt = clock.monotonic();
 
-  function save(): void {
+  function save(isRoutine = false): void {
     savedAt = clock.monotonic();
     for (const key of [...paces.keys()].slice(0, -2 * limits.checks.max)) paces.delete(key);
-    if (paces.size > 0) file?.save(FILE_FORMAT, JSON.stringify(Object.fromEntries(paces)));
+    if (paces.size > 0) file?.save(FILE_FORMAT, JSON.stringify(Object.fromEntries(paces)), isRoutine);
   }
 
   return {
@@ -63,7 +63,7 @@ export function createSlowness(clock: Clock, file?: CounterFile) {
         pace.secondMs = pace.slowMs;
         pace.slowMs = result.durationMs;
       }
-      if (clock.monotonic() - savedAt >= 60_000) save();
+      if (clock.monotonic() - savedAt >= 60_000) save(true);
       return result;
     },
     /** Returns '' unless the check is slow. */

@@ -95,6 +95,10 @@ const lackLabels = ({ id, name, project, reason }: LackingService): Labels =>
     reason,
   });
 
+/** A start or an end must reach the disk, and so must a later save. Otherwise a loss of power would seem to have stopped the container. */
+const isCalm = ({ createdMs, startedMs, finishedMs }: Container, nowMs: Millis): boolean =>
+  nowMs - Math.max(createdMs, startedMs, finishedMs) > 3 * SAVE_EVERY_MS;
+
 export function watchEngine(ports: EnginePorts): EngineWatcher {
   const { runtime, engine, file, clock, inspector } = ports;
   const tracker = createTracker(file.load(FILE_FORMAT), ports.boot, ports.runsUnit);
@@ -150,8 +154,9 @@ export function watchEngine(ports: EnginePorts): EngineWatcher {
     report(problem || late || (all.length > problemsMax ? surplus : ''));
     const summary = JSON.stringify([shown.length, all]);
     if (status === 'running' && (summary !== saved.problems || now - saved.at >= SAVE_EVERY_MS)) {
+      const isRoutine = summary === saved.problems && shown.every((one) => isCalm(one, clock.now()));
       saved = { problems: summary, at: now };
-      file.save(FILE_FORMAT, tracker.save(clock.now()));
+      file.save(FILE_FORMAT, tracker.save(clock.now()), isRoutine);
     }
   }
 

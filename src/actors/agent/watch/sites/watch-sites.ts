@@ -67,9 +67,9 @@ export function watchSites({ totals, file }: SitesPorts): SitesWatcher {
   let lookedAt = Number.NEGATIVE_INFINITY;
   let written = { at: Number.NEGATIVE_INFINITY, outline: '[]' };
 
-  function save(): void {
+  function save(isRoutine = false): void {
     const plain = Object.fromEntries(Array.from(sites, ([key, site]) => [key, savedSite(site)]));
-    if (last !== null) file.save(FILE_FORMAT, JSON.stringify({ ...plain, series: series.saved() }));
+    if (last !== null) file.save(FILE_FORMAT, JSON.stringify({ ...plain, series: series.saved() }), isRoutine);
   }
 
   function judge(read: Totals<RequestCounts>, now: Millis): void {
@@ -106,8 +106,8 @@ export function watchSites({ totals, file }: SitesPorts): SitesWatcher {
     const outline = JSON.stringify(problems.map(({ labels, parts }) => [labels, parts.map(({ part }) => part)]));
     const hasLearnt = now - written.at >= SAVE_MS && [...sites.values()].some(({ usedAt }) => usedAt > written.at);
     if (!hasLearnt && outline === written.outline) return;
+    save(outline === written.outline);
     written = { at: now, outline };
-    save();
   }
 
   return {

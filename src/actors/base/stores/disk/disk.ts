@@ -71,6 +71,16 @@ export interface Disk {
   free(path: string): number;
 }
 
+/** Returns false if the change throws. */
+export function succeeds(change: () => void): boolean {
+  try {
+    change();
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 /** True if the disk or the quota is full. The same write may succeed later. */
 export function isNoSpace(error: unknown): boolean {
   if (!(error instanceof Error)) return false;

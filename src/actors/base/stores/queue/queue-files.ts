@@ -49,7 +49,7 @@ interface FilePorts {
   readonly warn: (message: string) => void;
 }
 
-const isSegmentName = (name: string): boolean => /^\d{16}\.q$/.test(name);
+export const isSegmentName = (name: string): boolean => /^\d{16}\.q$/.test(name);
 
 /** False if there is no queue in the directory, or an empty one. A queue that has become empty may need one more `openQueue` for that. */
 export function hasRecords(disk: Disk, directory: string): boolean {

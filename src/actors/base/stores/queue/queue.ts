@@ -1,5 +1,5 @@
 // The agent's queue on disk. It has the records (encoded rows) that no broker has acknowledged yet, oldest first. Its age and size are limited.
-// queue-files.ts has the formats.
+// queue-files.ts has the formats, and queue-tails.ts keeps the newest records off the disk.
 //
 // Invariants
 //   1. A record on disk survives a crash of the process at once (it is in the page cache), and a loss of power after five seconds.

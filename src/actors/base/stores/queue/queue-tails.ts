@@ -1,0 +1,91 @@
+// Spares the disk the records of a queue (queue.ts) that the brokers acknowledge soon. Each change of a file costs a commit of the file
+// system's journal, even if its bytes are never written. So a file that was emptied keeps its new records in a tail: a file with the same
+// name and format in a runtime directory, which is in memory, and outlasts the process but not a reboot.
+//
+//   on the disk ── emptied ──▶ in the tail ── synced, closed, found by a start, or no room for the tail ──▶ on the disk
+//
+// Invariants
+//   1. Only a file that was emptied gets a tail. So the records of an outage go straight to the disk after its first sync, also after a start.
+//   2. The name of the file stays on the disk. After a reboot, a lost tail looks like writes that a loss of power has undone.
+//   3. A tail has all records of its file, and the disk has at most their beginning. Any other tail is a leftover, and is ignored.
+//   4. A tail is removed only after the disk has taken it. If the disk refuses, the tail can still be read, but does not grow.
+import { basename } from 'node:path';
+import { type Disk, type DiskFile, succeeds } from '../disk/disk.ts';
+import { isSegmentName } from './queue-files.ts';
+
+const contentsOf = (file: DiskFile): Uint8Array => file.readSync(0, file.size());
+
+const removeIfAny = (disk: Disk, path: string): void => void (disk.exists(path) && succeeds(() => disk.remove(path)));
+
+function withTail(disk: Disk, file: DiskFile, tailPath: string): DiskFile {
+  let tail: DiskFile | null = null;
+  let usesTail = false;
+
+  function removeTail(): void {
+    tail?.close();
+    tail = null;
+    removeIfAny(disk, tailPath);
+  }
+
+  function moveToDisk(): void {
+    usesTail = false;
+    if (tail === null) return;
+    file.writeSync(contentsOf(tail), 0);
+    removeTail();
+  }
+
+  if (disk.exists(tailPath)) {
+    tail = disk.open(tailPath, 'read');
+    if (Buffer.compare(tail.readSync(0, file.size()), contentsOf(file)) === 0) succeeds(moveToDisk);
+    else removeTail();
+  }
+  return {
+    ...file,
+    size: () => (tail ?? file).size(),
+    readSync: (position, length) => (tail ?? file).readSync(position, length),
+    writeSync(bytes, position) {
+      if (usesTail && succeeds(() => (tail ??= disk.open(tailPath, 'create')).writeSync(bytes, position))) return;
+      moveToDisk();
+      file.writeSync(bytes, position);
+    },
+    truncateSync(length) {
+      if (length > 0) moveToDisk();
+      // Even for an empty file, this would change its time on the disk.
+      if (file.size() > length) file.truncateSync(length);
+      if (usesTail) tail?.truncateSync(0);
+      else removeTail();
+      usesTail = length === 0;
+    },
+    sync(done) {
+      try {
+        moveToDisk();
+      } catch (error) {
+        return done(error as Error);
+      }
+      file.sync(done);
+    },
+    close() {
+      succeeds(moveToDisk);
+      tail?.close();
+      file.close();
+    },
+  };
+}
+
+/** Returns a disk for one queue. @param directory the place of its tails. */
+export function withTails(disk: Disk, directory: string): Disk {
+  const tailOf = (path: string): string => `${directory}/${basename(path)}`;
+  return {
+    ...disk,
+    open(path, mode) {
+      if (!isSegmentName(basename(path))) return disk.open(path, mode);
+      succeeds(() => disk.makeDirectory(directory));
+      if (mode === 'create') removeIfAny(disk, tailOf(path));
+      return withTail(disk, disk.open(path, mode), tailOf(path));
+    },
+    remove(path) {
+      removeIfAny(disk, tailOf(path));
+      disk.remove(path);
+    },
+  };
+}
