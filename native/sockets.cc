@@ -8,7 +8,6 @@
 #include <linux/inet_diag.h>
 #include <linux/netlink.h>
 #include <linux/rtnetlink.h>
-#include <linux/sock_diag.h>
 #include <linux/tcp.h>
 #include <unistd.h>
 
@@ -71,17 +70,15 @@ void AddSocket(Task* task, nlmsghdr* header) {
   task->numbers.insert(task->numbers.end(), fields, fields + kFields);
 }
 
-// Returns errno.
-int Dump(Task* task, int descriptor, uint8_t family) {
+// Returns errno. Each request makes the kernel walk its whole table. Only this older kind lists IPv4 and IPv6 in one walk.
+int Dump(Task* task, int descriptor) {
   struct {
     nlmsghdr header;
-    inet_diag_req_v2 body;
+    inet_diag_req body;
   } request = {};
   request.header.nlmsg_len = sizeof request;
-  request.header.nlmsg_type = SOCK_DIAG_BY_FAMILY;
+  request.header.nlmsg_type = TCPDIAG_GETSOCK;
   request.header.nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
-  request.body.sdiag_family = family;
-  request.body.sdiag_protocol = IPPROTO_TCP;
   request.body.idiag_ext = 1 << (INET_DIAG_INFO - 1);
   request.body.idiag_states = kStates;
   if (send(descriptor, &request, sizeof request, 0) < 0) return errno;
@@ -103,8 +100,7 @@ int Dump(Task* task, int descriptor, uint8_t family) {
 void Execute(napi_env, void* data) {
   Task* task = static_cast<Task*>(data);
   const int descriptor = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
-  task->error = descriptor < 0 ? errno : Dump(task, descriptor, AF_INET);
-  if (task->error == 0) task->error = Dump(task, descriptor, AF_INET6);
+  task->error = descriptor < 0 ? errno : Dump(task, descriptor);
   if (descriptor >= 0) close(descriptor);
 }
 
