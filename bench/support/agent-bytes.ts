@@ -1,12 +1,14 @@
-// Counts the bytes of a real agent: its TCP payload, through a relay, and what a disk writes for it, on a file system of its own.
+// Counts the bytes of an agent that runs as an installed one does: its TCP payload, through a relay, and what a disk writes for it, on a file system of its own.
 import { type ChildProcess, execFile, execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, realpathSync, truncateSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { createTls, freePorts, launcher } from '../agents/tls.ts';
 import { sleep, start, stop } from './children.ts';
 import { now, type Report } from './figures.ts';
+import { runtimeVariable } from './real-agent.ts';
 
 export interface CountedAgent {
+  readonly process: ChildProcess;
   /** Begins the measurement. */
   begin(): void;
   /** Prints the bytes for a day, from those since `begin`. */
@@ -46,10 +48,11 @@ export async function startAgentWithBroker(directory: string): Promise<CountedAg
     token: string;
   };
   const disk = mountDisk(`${directory}/disk.img`, data);
-  const agent = await run('agent', { brokers: relay.address, data, token }, 'reports to');
+  const agent = await run('agent', { brokers: relay.address, data, token, watch: 'all' }, 'reports to');
   const read = () => ({ atMs: now(), network: relay.bytes(), disk: disk?.bytes() ?? 0 });
   let first = read();
   return {
+    process: agent,
     begin: () => (first = read()),
     print(report, name) {
       const last = read();
@@ -72,7 +75,9 @@ export async function startAgentWithBroker(directory: string): Promise<CountedAg
 
 /** Starts a command, and waits until its log has the text. */
 async function startUntil(args: readonly string[], log: string, text: string): Promise<ChildProcess> {
-  const child = start(launcher, args, log);
+  const own = args[0] === 'agent' ? [runtimeVariable()] : [];
+  // A service gets none of the user's variables.
+  const child = start('env', ['-i', `PATH=${process.env['PATH']}`, ...own, launcher, ...args], log);
   for (const began = now(); !readFileSync(log, 'utf8').includes(text); await sleep(100))
     if (child.exitCode !== null || now() - began > 60_000)
       throw new Error(`${log} lacks "${text}":\n${readFileSync(log, 'utf8')}`);

@@ -11,7 +11,7 @@ import { serverCommand, valuesFrom } from '../../src/cli/install/server.ts';
 import { openService } from '../../src/cli/install/service.ts';
 import { setUpServer } from '../../src/cli/install/set-up-server.ts';
 import { sleep, start } from './children.ts';
-import { script } from './real-agent.ts';
+import { runtimeVariable, script } from './real-agent.ts';
 
 export interface OneServer {
   readonly processes: ReadonlyMap<Role, ChildProcess>;
@@ -48,6 +48,7 @@ export async function startServer(
     const [config, log] = [`${directory}/${role}.yaml`, `${directory}/${role}.log`];
     writeFileSync(config, yamlOf(services[role].settings(valuesOf(role, settings))));
     const own = Object.entries(env[role] ?? {}).map(([name, value]) => `${name}=${value}`);
+    if (role === 'agent') own.push(runtimeVariable());
     const child = start('env', [...usual, ...own, script, role, '--config', config], log);
     processes.set(role, child);
     while (!/ ready/.test(readFileSync(log, 'utf8'))) {

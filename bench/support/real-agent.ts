@@ -1,5 +1,6 @@
 // Starts the agent of this machine as users do, and reads what a broker has stored of it.
 import type { ChildProcess } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { Json } from '../../src/actors/base/api/table/json.ts';
 import { packageRoot } from '../../src/actors/base/stores/package-root.ts';
@@ -7,6 +8,13 @@ import { start } from './children.ts';
 
 /** The script sets the flags for V8. */
 export const script = fileURLToPath(new URL('bin/vedette', packageRoot));
+
+/** Returns the argument of `env` that gives an agent a runtime directory, as its unit does. */
+export function runtimeVariable(): string {
+  const directory = mkdtempSync('/dev/shm/vedette-agent-');
+  process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
+  return `VEDETTE_RUNTIME_DIRECTORY=${directory}`;
+}
 
 /** @param port that of `startBrokers`. */
 export function startAgent(directory: string, port: number, host: string, ...flags: string[]): ChildProcess {
