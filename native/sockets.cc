@@ -1,5 +1,8 @@
 // listSockets(countMax, done): asks netlink for the TCP sockets of this network namespace, in a thread of the pool. It needs no privilege.
 // `done` gets errno, the numbers of all sockets, and their peers' addresses. src/core/host/waits/socket-list.ts has the order of the numbers.
+//
+// listenerLines(): returns the lines that /proc/net/tcp and tcp6 have for listeners, or undefined if the kernel does not tell. Those files
+// cannot be read without a walk of the table of connections, which takes a millisecond even if it is empty.
 #include "addon.h"
 
 #ifdef __linux__
@@ -14,15 +17,18 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <cstdio>
 #include <cstring>
 #include <map>
+#include <string>
 #include <vector>
 
 namespace {
 
 constexpr size_t kFields = 14;
-// ESTABLISHED, SYN_SENT, CLOSE_WAIT and LISTEN.
-constexpr uint32_t kStates = 1 << 1 | 1 << 2 | 1 << 8 | 1 << 10;
+constexpr uint32_t kListening = 1 << 10;
+// With ESTABLISHED, SYN_SENT and CLOSE_WAIT.
+constexpr uint32_t kStates = 1 << 1 | 1 << 2 | 1 << 8 | kListening;
 // INET_DIAG_CGROUP_ID, which the headers before Linux 5.8 lack.
 constexpr int kCgroupId = 21;
 
@@ -70,8 +76,10 @@ void AddSocket(Task* task, nlmsghdr* header) {
   task->numbers.insert(task->numbers.end(), fields, fields + kFields);
 }
 
-// Returns errno. Each request makes the kernel walk its whole table. Only this older kind lists IPv4 and IPv6 in one walk.
-int Dump(Task* task, int descriptor) {
+// Returns errno, as does `take` for each socket.
+// Each request makes the kernel walk its whole table. Only this older kind lists IPv4 and IPv6 in one walk.
+template <typename Take>
+int Ask(int descriptor, uint32_t states, Take take) {
   struct {
     nlmsghdr header;
     inet_diag_req body;
@@ -80,7 +88,7 @@ int Dump(Task* task, int descriptor) {
   request.header.nlmsg_type = TCPDIAG_GETSOCK;
   request.header.nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
   request.body.idiag_ext = 1 << (INET_DIAG_INFO - 1);
-  request.body.idiag_states = kStates;
+  request.body.idiag_states = states;
   if (send(descriptor, &request, sizeof request, 0) < 0) return errno;
   alignas(nlmsghdr) char buffer[32768];
   for (;;) {
@@ -91,17 +99,53 @@ int Dump(Task* task, int descriptor) {
       // Both begin with an error code, which is negative or 0.
       if (header->nlmsg_type == NLMSG_DONE || header->nlmsg_type == NLMSG_ERROR)
         return header->nlmsg_len < NLMSG_LENGTH(sizeof(int)) ? 0 : -*static_cast<int*>(NLMSG_DATA(header));
-      if (task->numbers.size() / kFields >= task->count_max) return E2BIG;
-      if (header->nlmsg_len >= NLMSG_LENGTH(sizeof(inet_diag_msg))) AddSocket(task, header);
+      if (header->nlmsg_len < NLMSG_LENGTH(sizeof(inet_diag_msg))) continue;
+      if (const int error = take(header)) return error;
     }
   }
 }
 
+template <typename Take>
+int Dump(uint32_t states, Take take) {
+  const int descriptor = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
+  if (descriptor < 0) return errno;
+  const int error = Ask(descriptor, states, take);
+  close(descriptor);
+  return error;
+}
+
 void Execute(napi_env, void* data) {
   Task* task = static_cast<Task*>(data);
-  const int descriptor = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
-  task->error = descriptor < 0 ? errno : Dump(task, descriptor);
-  if (descriptor >= 0) close(descriptor);
+  task->error = Dump(kStates, [task](nlmsghdr* header) {
+    if (task->numbers.size() / kFields >= task->count_max) return E2BIG;
+    AddSocket(task, header);
+    return 0;
+  });
+}
+
+// All lines have the number 0, and end after the inode. /proc prints the words of an address as they are in memory.
+std::string LineOf(const inet_diag_msg& socket) {
+  const uint32_t* words = socket.id.idiag_src;
+  char address[33];
+  snprintf(address, sizeof address, "%08X%08X%08X%08X", words[0], words[1], words[2], words[3]);
+  const int digits = socket.idiag_family == AF_INET ? 8 : 32;
+  char line[160];
+  snprintf(line, sizeof line, "0: %.*s:%04X %0*d:0000 0A 00000000:%08X 00:00000000 00000000 %u 0 %u \n", digits, address,
+           ntohs(socket.id.idiag_sport), digits, 0, socket.idiag_rqueue, socket.idiag_uid, socket.idiag_inode);
+  return line;
+}
+
+napi_value ListenerLines(napi_env env, napi_callback_info) {
+  std::string ipv4;
+  std::string ipv6;
+  const int error = Dump(kListening, [&](nlmsghdr* header) {
+    const auto* socket = static_cast<inet_diag_msg*>(NLMSG_DATA(header));
+    (socket->idiag_family == AF_INET ? ipv4 : ipv6) += LineOf(*socket);
+    return 0;
+  });
+  napi_value text = nullptr;
+  if (error == 0) napi_create_string_latin1(env, (ipv4 + ipv6).c_str(), NAPI_AUTO_LENGTH, &text);
+  return text;
 }
 
 void Drop(napi_env env, Task* task) {
@@ -169,7 +213,10 @@ napi_value Call(napi_env env, napi_callback_info info) {
 
 }  // namespace
 
-void AddSockets(napi_env env, napi_value exports) { AddFunction(env, exports, "listSockets", Call); }
+void AddSockets(napi_env env, napi_value exports) {
+  AddFunction(env, exports, "listSockets", Call);
+  AddFunction(env, exports, "listenerLines", ListenerLines);
+}
 
 #else
 

@@ -1,6 +1,7 @@
 // level: full
 // systems: linux
 // What an agent with --connections sees of real sockets, and how it limits their series.
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { userInfo } from 'node:os';
@@ -8,6 +9,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPeerSeries, type OwnedGroup } from '../../../src/actors/agent/watch/connections/peer-series.ts';
 import { watchConnections } from '../../../src/actors/agent/watch/connections/watch-connections.ts';
+import { readListeners } from '../../../src/actors/agent/watch/services/scan-host.ts';
 import type { Watcher } from '../../../src/actors/agent/watch/watcher.ts';
 import { nativeListSockets } from '../../../src/actors/base/stores/native-functions.ts';
 import { listSockets } from '../../../src/actors/transports/host/list-sockets.ts';
@@ -69,6 +71,32 @@ withAddon('a client waits if it spoke last, also right after an answer; an idle 
     'frozen server 1 unread',
     'frozen 127.0.0.1 1 answer',
   ]);
+});
+
+withAddon('the addon lists the listeners of both families as /proc does, with their queues', async () => {
+  const ports = new Set<number>();
+  for (const host of ['127.0.0.1', '127.0.0.2', '::1', '::ffff:127.0.0.1']) {
+    const server = createServer((socket) => socket.destroy());
+    closers.push(() => server.close());
+    // A host may have no IPv6.
+    await once(server.listen(0, host), 'listening').then(
+      () => ports.add((server.address() as AddressInfo).port),
+      () => {},
+    );
+  }
+  // This process accepts nothing while it waits for the child.
+  const [first = 0] = ports;
+  execFileSync(process.execPath, ['-e', `net.connect(${first}, '127.0.0.1', process.exit)`]);
+  const [byAddon, byProc] = ['', '/.'].map((root) =>
+    readListeners(root)
+      .filter(({ port }) => ports.has(port))
+      .sort((a, b) => a.inode - b.inode),
+  );
+  assert.equal(byAddon, byProc);
+  assert.is(byAddon?.find(({ port }) => port === first)?.waiting, 1);
+  const { numbers } = await listSockets();
+  const listed = new Set(numbers.filter((_, at) => FIELDS[at % FIELDS.length] === 'port'));
+  assert.ok([...ports].every((port) => listed.has(port)));
 });
 
 withAddon('without a unit or a process, a socket goes by its user', async () => {

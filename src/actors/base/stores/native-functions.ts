@@ -72,6 +72,7 @@ interface Addon {
   readCached?: (descriptor: number, into: Uint8Array, position: number) => boolean;
   accept?: (descriptor: number) => number;
   listSockets?: NativeListSockets;
+  listenerLines?: () => string | undefined;
   isClockSynchronized?: () => boolean | undefined;
   kernelClock?: () => KernelClock | undefined;
   /** Missing without glibc. */
@@ -137,6 +138,9 @@ export const nativeWriteDurably: NativeWriteDurably | null = addon?.writeDurably
 export const nativeReadCached: Required<Addon>['readCached'] | null = addon?.readCached ?? null;
 /** Null without the addon, and on systems other than Linux. Then --connections is off. */
 export const nativeListSockets: NativeListSockets | null = addon?.listSockets ?? null;
+
+/** See native/sockets.cc. Undefined without the addon. */
+export const nativeListenerLines = (): string | undefined => addon?.listenerLines?.();
 
 /** See native/clock.cc. Undefined without the addon; transports/host/systemd.ts then asks systemd. */
 export const nativeIsClockSynchronized = (): boolean | undefined => addon?.isClockSynchronized?.();

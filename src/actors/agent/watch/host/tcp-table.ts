@@ -1,5 +1,6 @@
 // Reads the kernel's table of TCP sockets. It lists listeners first. The connections after them may take seconds to read.
 import { closeSync, createReadStream, openSync, readSync } from 'node:fs';
+import { nativeListenerLines } from '../../../base/stores/native-functions.ts';
 
 const filesOf = (root: string): string[] => [`${root}/proc/net/tcp`, `${root}/proc/net/tcp6`];
 
@@ -22,8 +23,9 @@ export function readStart(path: string, bytesMax: number, end?: RegExp): string 
   return text;
 }
 
-/** The lines of all listeners, and of a few connections. */
+/** The lines of all listeners, and perhaps of a few connections. */
 export const readListenerLines = (root: string): string =>
+  (root === '' ? nativeListenerLines() : undefined) ??
   filesOf(root)
     .map((path) => readStart(path, Number.POSITIVE_INFINITY, CONNECTION))
     .join('\n');
