@@ -147,10 +147,10 @@ const QUIET_FLAGS: Flags = {
   },
   replay: { value: 'PATH,…', repeats: true, help: 'quiet: only replay these logs; each file or folder is one host' },
 };
-const CONTAINER_FLAGS: Flags = {
+const OTHER_FLAGS: Flags = {
   other: {
     value: 'DIR',
-    help: 'containers: another version to compare with, as an unpacked archive or a built checkout',
+    help: 'containers, idle: another version to compare with, as an unpacked archive or a built checkout',
   },
 };
 const NODE_FLAGS: Flags = {
@@ -174,7 +174,8 @@ const OWN_FLAGS: Readonly<Record<string, Flags>> = {
   'large-fleet': { hosts: CLUSTER_FLAGS.hosts, port: EXPORTER_FLAGS.port },
   backup: { port: EXPORTER_FLAGS.port },
   culprits: CULPRIT_FLAGS,
-  containers: CONTAINER_FLAGS,
+  containers: OTHER_FLAGS,
+  idle: OTHER_FLAGS,
   outages: OUTAGE_FLAGS,
   quiet: { minutes: EXPORTER_FLAGS.minutes, ...QUIET_FLAGS },
   'node-metrics': NODE_FLAGS,
@@ -200,7 +201,7 @@ const SOME_FLAGS: Flags = {
   ...SURGE_FLAGS,
   ...EXPLAIN_FLAGS,
   ...DAY_FLAGS,
-  ...CONTAINER_FLAGS,
+  ...OTHER_FLAGS,
   ...OUTAGE_FLAGS,
   ...QUIET_FLAGS,
   ...NODE_FLAGS,
