@@ -16,7 +16,6 @@ import { adminClientOf, credentialFlags } from '../../common/connect.ts';
 import { type Command, JSON_FLAG, type Values } from '../../common/flags.ts';
 import { jsonLine } from '../../common/print/printable.ts';
 import { rebalanceLeaders, transferLeadership } from './cluster-rebalance.ts';
-import { recover } from './cluster-recover.ts';
 import { nodeOf, remove } from './cluster-remove.ts';
 import { configTable, nodesTable, statusScreen } from './cluster-tables.ts';
 import { SUMMARIES } from '../../summaries.ts';
@@ -70,7 +69,7 @@ const ACTIONS: Readonly<Record<string, Action>> = {
 
 async function runCluster(values: Values): Promise<number> {
   const [name, ...words] = values.words;
-  if (name === OFFLINE) return recover(words, values);
+  if (name === OFFLINE) return (await import('./cluster-recover.ts')).recover(words, values);
   const action = actionOf(values);
   const admin = adminClientOf(values);
   try {
