@@ -104,6 +104,9 @@ function build(platform, node) {
   cpSync(binary, join(home, 'node/node'));
   cpSync(licence, join(home, 'node/LICENSE'), { dereference: true });
   chmodSync(join(home, 'node/node'), 0o755);
+  // The cache of the build fits only the Node.js that made it.
+  const cacheWriter = join(root, 'scripts/setup/write-code-cache.cjs');
+  if (platform === THIS_PLATFORM) run(join(home, 'node/node'), [cacheWriter, 'dist/bundle'], home);
 
   say(platform, 'compressing');
   const archive = join(archives, `vedette-${version}-${platform}.tar.gz`);

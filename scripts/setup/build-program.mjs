@@ -2,14 +2,15 @@
 // loads a few small files instead of a thousand modules, so it starts sooner and holds less code.
 //
 // Each `import()` begins a file of its own, so a process loads only what it uses, and no module twice. Functions keep their names, and
-// src/actors/base/stores/source-maps.ts reads the source maps when there is a stack trace to print.
+// src/actors/base/stores/source-maps.ts reads the source maps when there is a stack trace to print. Commands load their bytecode from a
+// cache (code-cache.cjs).
 //
 // Worker threads, the history process, benchmarks and the simulator run from dist/src.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'rolldown';
 import { BUNDLE_OPTIONS, keepOnly } from './bundle.mjs';
-import { root } from './commands.mjs';
+import { root, runNode, update } from './commands.mjs';
 import { compileFolder, removeOrphans } from './compile.mjs';
 import { writeForwarders } from './forward.mjs';
 
@@ -24,8 +25,24 @@ for (const folder of FOLDERS) compileFolder(folder);
 const forwarders = writeForwarders('.js');
 for (const folder of FOLDERS) removeOrphans(folder, forwarders);
 
+/** The program calls neither method of vedette's own messages. dist/gen/proto.js, which other programs can import, keeps them. */
+const withoutUnusedMethods = {
+  name: 'without-unused-methods',
+  transform: {
+    filter: { id: /gen\/proto\.js$/ },
+    handler(code) {
+      const own = /^export const vedette =.*?^\}\)\(\);$/ms;
+      const unused = /^( +)\w+\.(?:fromObject|getTypeUrl) = function.*?^\1\};$/gms;
+      // No line moves, so the source map stays right.
+      const blank = (method) => method.replace(/[^\n]/g, '');
+      return { code: code.replace(own, (messages) => messages.replace(unused, blank)), map: null };
+    },
+  },
+};
+
 const options = {
   ...BUNDLE_OPTIONS,
+  plugins: [withoutUnusedMethods, ...BUNDLE_OPTIONS.plugins],
   // Tests and benchmarks change limits before the program starts.
   input: { main: 'src/cli/main.ts', limits: 'src/core/base/limits.ts' },
   output: {
@@ -38,10 +55,16 @@ const options = {
     sourcemap: 'hidden',
     sourcemapExcludeSources: true,
     comments: false,
+    banner: ({ name, isEntry }) => (isEntry && name === 'main' ? `require('./code-cache.cjs');` : ''),
     // V8 keeps the text of a file. With one character beyond Latin-1, each takes two bytes.
-    minify: { mangle: false, compress: { keepNames: { function: true, class: true } }, codegen: { asciiOnly: true } },
+    minify: {
+      mangle: { keepNames: true },
+      compress: { keepNames: { function: true, class: true } },
+      codegen: { asciiOnly: true },
+    },
   },
 };
+update(join(dir, 'code-cache.cjs'), readFileSync(join(root, 'scripts/setup/code-cache.cjs'), 'utf8'));
 const program = await build(options);
 // A thread holds this file in memory, and runs it when the disk hangs (notifications/alarm-thread.ts). So it must load no other.
 const alarm = await build({
@@ -51,4 +74,5 @@ const alarm = await build({
   treeshake: { moduleSideEffects: false },
   output: { ...options.output, codeSplitting: false, sourcemap: false },
 });
-keepOnly(dir, [program, alarm]);
+keepOnly(dir, [program, alarm], ['code-cache.cjs']);
+await runNode('scripts/setup/write-code-cache.cjs', dir);

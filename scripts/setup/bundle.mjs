@@ -51,7 +51,7 @@ export const BUNDLE_OPTIONS = {
 };
 
 /** Removes the files of earlier builds. */
-export function keepOnly(dir, builds) {
-  const current = new Set(builds.flatMap(({ output }) => output.map(({ fileName }) => fileName)));
+export function keepOnly(dir, builds, others = []) {
+  const current = new Set([...others, ...builds.flatMap(({ output }) => output.map(({ fileName }) => fileName))]);
   for (const name of readdirSync(dir)) if (!current.has(name)) rmSync(join(dir, name), { recursive: true });
 }

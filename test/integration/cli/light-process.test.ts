@@ -36,6 +36,23 @@ test('the list of commands loads none of them, and an agent loads no code of a b
   for (const part of ['actors/cluster/raft/', 'node_modules/zod/', 're2js', 'lezer']) assert.not.match(agent, part);
 });
 
+test('the command cluster loads no code of a broker', () => {
+  const sources = sourcesOf('cluster', '--help');
+  assert.match(sources, 'cluster-tables.ts');
+  for (const part of ['actors/cluster/raft/', 'rules/built-in.ts', 'lezer']) assert.not.match(sources, part);
+});
+
+test('V8 accepts the saved bytecode of a command', () => {
+  const code = `import { Script } from 'node:vm';
+    const { runInThisContext } = Script.prototype;
+    Script.prototype.runInThisContext = function () {
+      console.error(this.cachedDataRejected ? 'refused' : 'accepted');
+      return runInThisContext.call(this);
+    };`;
+  const { stderr } = runAfter(code, ['cluster', '--help']);
+  assert.equal([...new Set(stderr.trim().split('\n'))], ['accepted']);
+});
+
 test('a stack trace names functions and their places in the source code, wherever the program is', () => {
   const home = join(tempDirectory('bundle'), 'my programs (old)');
   for (const path of ['bin', 'package.json', 'dist/bundle']) cpSync(path, join(home, path), { recursive: true });
@@ -43,6 +60,13 @@ test('a stack trace names functions and their places in the source code, whereve
   const [, file, line] = /\n +at overview \((.*):(\d+):\d+\)\n/.exec(stderr) ?? [];
   assert.is(file, join(home, 'src/cli/main.ts'), stderr);
   assert.match(readFileSync('src/cli/main.ts', 'utf8').split('\n')[Number(line) - 1] ?? '', 'SUMMARIES');
+
+  // This file comes from the code cache, which was made in another folder.
+  const cached = runAfter('', ['cluster', 'nonsense'], home).stderr;
+  const source = 'src/cli/manage/cluster/cluster.ts';
+  const [, cachedFile, cachedLine] = /\n +at actionOf \((.*):(\d+):\d+\)\n/.exec(cached) ?? [];
+  assert.is(cachedFile, join(home, source), cached);
+  assert.match(readFileSync(source, 'utf8').split('\n')[Number(cachedLine) - 1] ?? '', 'findAction(');
 });
 
 /** Runs `story` in a process that sizes its heap, and returns its result. There, `live` takes processor time and makes garbage. */
