@@ -1,4 +1,5 @@
-// Serves the files of the web pages from memory. They are read once at the start, so no path can lead to another file.
+// Serves the files of the web pages from memory. All are read together at the first request, so they are of one build, and
+// no path can lead to another file.
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -37,6 +38,15 @@ interface File {
 
 /** @param pages patterns for the paths that show index.html. */
 export function openStaticFiles(directory: string, pages: readonly RegExp[], basePath = ''): StaticFiles {
+  let files: StaticFiles | undefined;
+  const read = (): StaticFiles => (files ??= readFiles(directory, pages, basePath));
+  return {
+    isOpen: (path) => read().isOpen(path),
+    serve: (path, request, response) => read().serve(path, request, response),
+  };
+}
+
+function readFiles(directory: string, pages: readonly RegExp[], basePath: string): StaticFiles {
   const files = new Map<string, File>();
   const walk = (path: string) => {
     for (const entry of readdirSync(path, { withFileTypes: true })) {

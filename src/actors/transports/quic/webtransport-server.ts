@@ -52,7 +52,16 @@ interface Ticket {
   readonly caller: Caller;
 }
 
-/** Starts in the background. If that fails, clients use the WebSocket. */
+/** @returns the caller who got the ticket. @throws VedetteError if the ticket or the origin is wrong. */
+function redeemTicket(tickets: ReturnType<typeof createTickets<Ticket>>, headers: Headers, path: string): Caller {
+  const { host: requested, caller } = tickets.redeem(ticketIn(headers, path));
+  const origin = headers.get('origin');
+  if (origin !== undefined && !isOriginOf(origin, requested))
+    throw new VedetteError('PERMISSION_DENIED', `Origin ${JSON.stringify(origin)} does not match ${requested}`);
+  return caller;
+}
+
+/** Starts with the first offer, because the libraries take several MB. If that fails, clients use the WebSocket. */
 export function startWebTransport(options: WebTransportOptions): WebTransportServer {
   const { host, port, path, gate = openGate, clock, warn } = options;
   const connections = new Subject<BrowserConnection>();
@@ -61,6 +70,7 @@ export function startWebTransport(options: WebTransportOptions): WebTransportSer
   let certificate: Certificate;
   let madeAt = clock.now();
   let problem = '';
+  let started: Promise<QuicServer | null> | null = null;
 
   async function start(): Promise<QuicServer | null> {
     if (port === null) {
@@ -86,15 +96,6 @@ export function startWebTransport(options: WebTransportOptions): WebTransportSer
     server.useCertificate(certificate);
   }
 
-  /** @returns the caller who got the ticket. @throws VedetteError if the ticket or the origin is wrong. */
-  function redeemTicket(headers: Headers): Caller {
-    const { host: requested, caller } = tickets.redeem(ticketIn(headers, path));
-    const origin = headers.get('origin');
-    if (origin !== undefined && !isOriginOf(origin, requested))
-      throw new VedetteError('PERMISSION_DENIED', `Origin ${JSON.stringify(origin)} does not match ${requested}`);
-    return caller;
-  }
-
   function accept(quic: QuicConnection): void {
     let connection: MessageConnection | null = null;
     let caller = localCaller;
@@ -102,7 +103,7 @@ export function startWebTransport(options: WebTransportOptions): WebTransportSer
     openConnections.add(quic);
     serveSession(quic, {
       check(headers) {
-        caller = redeemTicket(headers);
+        caller = redeemTicket(tickets, headers, path);
       },
       opened(stream) {
         connection = createMessageConnection({
@@ -125,7 +126,6 @@ export function startWebTransport(options: WebTransportOptions): WebTransportSer
     });
   }
 
-  const started = start();
   const keepingAlive = repeat(clock, keepAliveMs, () => {
     for (const quic of openConnections) quic.keepAlive();
   });
@@ -138,7 +138,7 @@ export function startWebTransport(options: WebTransportOptions): WebTransportSer
   return {
     connections,
     async offer(headers, caller = localCaller) {
-      const server = await started;
+      const server = await (started ??= start());
       if (server === null) return { available: false, reason: problem };
       const ticket = tickets.issue({ host: String(headers['host']), caller });
       return {
@@ -151,7 +151,8 @@ export function startWebTransport(options: WebTransportOptions): WebTransportSer
     stop() {
       keepingAlive.cancel();
       renewing.cancel();
-      void started.then((server) => server?.stop());
+      void started?.then((server) => server?.stop());
+      started = Promise.resolve(null);
     },
   };
 }
