@@ -9,8 +9,10 @@ export const http = {
   lingerMs: 1_000,
   /** The headers of a response to vedette. With more, the request fails. */
   responseHeadBytesMax: 256 * KIB,
-  /** Remote write, dashboards and commands keep an unused connection for this time. Most servers keep theirs for longer. */
+  /** An unused connection to another program is kept for this time. Most servers keep theirs for longer. */
   idleMs: 4_000,
+  /** The same for one to a broker or a dashboard. It spans the pauses between the calls of an idle dashboard. */
+  ownIdleMs: 35_000,
   /** Brokers and dashboards close an unused connection after this time. Its client should do so first; Prometheus waits five minutes. */
   serverIdleMs: 6 * 60_000,
   /** If a name has several addresses, the next one is tried after this time, and the earlier attempts go on. */
