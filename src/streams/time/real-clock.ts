@@ -29,6 +29,8 @@ export function createRealClock(): RealClock {
   let waker: NodeJS.Timeout | null = null;
   let wakesAt: Millis = 0;
   let isStopped = false;
+  /** The timers that fire start others. Arming once after all of them is cheaper. */
+  let isWaking = false;
 
   function disarm(): void {
     if (waker !== null) clearTimeout(waker);
@@ -36,7 +38,7 @@ export function createRealClock(): RealClock {
   }
 
   function arm(due: Millis): void {
-    if (isStopped || (waker !== null && wakesAt <= due)) return;
+    if (isStopped || isWaking || (waker !== null && wakesAt <= due)) return;
     disarm();
     wakesAt = due;
     waker = setTimeout(wake, Math.min(WAIT_MAX, Math.max(0, Math.ceil(due - performance.now()))));
@@ -46,9 +48,11 @@ export function createRealClock(): RealClock {
     waker = null;
     const now = performance.now();
     if (now > wakesAt) timerDelays.record(Math.ceil(1000 * (now - wakesAt)));
+    isWaking = true;
     try {
       for (let next = queue.first(); next !== undefined && next.due <= now; next = queue.first()) queue.take()?.fire();
     } finally {
+      isWaking = false;
       const next = queue.first();
       if (next !== undefined) arm(next.due);
     }

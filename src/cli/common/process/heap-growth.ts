@@ -64,6 +64,11 @@ export function sizeHeapByLoad(clock: Clock): void {
     flags = next;
   }
 
+  function noteLateness(dueMs: number): void {
+    lateTimes = clock.monotonic() - dueMs > LATE_MS ? lateTimes + 1 : 0;
+    if (lateTimes >= 3) starvedAtMs = dueMs;
+  }
+
   new PerformanceObserver((list) => {
     for (const entry of list.getEntries()) {
       const { kind } = Reflect.get(entry, 'detail') as NodeGCPerformanceDetail;
@@ -78,10 +83,7 @@ export function sizeHeapByLoad(clock: Clock): void {
     const atMs = clock.monotonic();
     const usedMs = cpuMs();
     const cores = (usedMs - last.usedMs) / (atMs - last.atMs);
-    clock.after(0, () => {
-      lateTimes = clock.monotonic() - atMs > LATE_MS ? lateTimes + 1 : 0;
-      if (lateTimes >= 3) starvedAtMs = atMs;
-    });
+    if (cores > BUSY_CORES) clock.after(0, () => noteLateness(atMs));
     const isBusy = Math.min(cores, last.cores) > BUSY_CORES;
     setGrowth(
       isBusy && atMs - fullAtMs < FULL_APART_MS,

@@ -20,7 +20,7 @@ interface NamedSpan extends Span {
 
 type ThreadTimes = Pick<Pause, 'runningMs' | 'waitingMs'>;
 
-/** Short turns share one reading of the thread's times. So these may be too long by this much. */
+/** Short turns share one reading of the thread's times, until they add up to this. So these may be too long by this much. */
 const READ_EVERY_MS: Millis = 5;
 /** Node.js reports a garbage collection a few turns after it. */
 const REPORTED_AFTER_MS: Millis = 50;
@@ -104,8 +104,8 @@ export function watchPauses(
   const collections = watchCollections();
   const takeNamedWork = watchNamedWork();
   let times = readTimes();
-  let readAt = performance.now();
-  let turnAt = readAt;
+  let unreadMs: Millis = 0;
+  let turnAt = performance.now();
   let idleMs = performance.nodeTiming.idleTime;
 
   function report(turn: Span, ms: Millis, named: readonly NamedSpan[], before: ThreadTimes): void {
@@ -125,9 +125,10 @@ export function watchPauses(
     const ms = Math.max(at - turnAt - (idleTime - idleMs), at - Math.max(turnAt, clock.dueAt()));
     const named = takeNamedWork();
     const before = times;
-    if (at - readAt >= READ_EVERY_MS) {
+    unreadMs += ms;
+    if (unreadMs >= READ_EVERY_MS) {
       times = readTimes();
-      readAt = at;
+      unreadMs = 0;
     }
     if (ms > limits.overload.pauseMs) report({ from: turnAt, to: at }, ms, named, before);
     turnAt = at;
