@@ -45,6 +45,7 @@ import { warnOfMissingNames } from '../../common/process/check-names.ts';
 import type { Command, Values } from '../../common/flags.ts';
 import { sizeHeapByLoad } from '../../common/process/heap-growth.ts';
 import { limitInlining } from '../../common/process/inlining.ts';
+import { compactHeapAfterStart } from './compact-heap.ts';
 import { noteRetention } from './last-retention.ts';
 import { say, warn } from '../../common/process/log.ts';
 import {
@@ -98,8 +99,7 @@ async function runBroker(values: Values): Promise<number> {
       })
     : null;
   const clock = faults?.clock ?? realClock;
-  sizeHeapByLoad(clock);
-  limitInlining();
+  tuneV8(clock, () => Object.keys(identity.identity.memberList.members).length === 1);
   const inspector = createInspector({ clock });
   const failureListeners: ((error: VedetteError) => void)[] = [];
   const failed = (error: VedetteError): void => failureListeners.forEach((listener) => listener(error));
@@ -266,4 +266,10 @@ function watchProcess(
     pulses,
     version,
   });
+}
+
+function tuneV8(clock: Clock, isAlone: () => boolean): void {
+  sizeHeapByLoad(clock);
+  limitInlining();
+  compactHeapAfterStart(clock, isAlone);
 }
