@@ -30,7 +30,7 @@ export interface AgentPorts extends ReporterPorts {
   /** Starts the scraper of this host's services (scrape/scraper.ts). @param broker returns the address of the broker that has the session. */
   readonly startScraper?: (broker: () => string | null) => AgentScraper;
   /** Like `startScraper`, for the runner of checks (checks/runner.ts). */
-  readonly startChecks?: (broker: () => string | null) => AgentScraper;
+  readonly startChecks?: (broker: () => string | null) => CheckRunner;
   /** Likewise, for --journal. */
   readonly startLastWords?: (broker: () => string | null) => LastWords;
   /** Likewise, for the annotations of changes (changes/annotate-changes.ts). */
@@ -71,6 +71,11 @@ export interface AgentScraper {
   stop(): void;
 }
 
+export interface CheckRunner extends AgentScraper {
+  /** Called for each answer in the session. */
+  told(hasNoChecks: boolean): void;
+}
+
 export interface Agent {
   readonly status: AgentStatus;
   /** Call this just before `stop`. If the host shuts down, it resolves when that is announced. */
@@ -108,6 +113,7 @@ export function createAgent(ports: AgentPorts): Agent {
     forgetService,
     moreLabels: () => ports.changingLabels?.labels(),
     hostsAlive: () => [],
+    toldOfChecks: (hasNone) => checks?.told(hasNone),
     services() {
       const services = ports.services === undefined ? [] : ports.services.list();
       const portUnits = ports.services?.portUnits?.() ?? {};

@@ -17,7 +17,7 @@ import { createExplain } from '../query/explain/explain.ts';
 import { createBrokerSteps } from '../query/follow/broker-steps.ts';
 import { type BrokerHistoryPorts, createBrokerHistory } from '../storage/history/broker-history.ts';
 import type { Gatherer } from '../storage/ingest/gatherer.ts';
-import { createIngest } from '../storage/ingest/ingest.ts';
+import { createIngest, type IngestPorts } from '../storage/ingest/ingest.ts';
 import { createPacing, type PacingPorts } from '../storage/ingest/pacing.ts';
 import type { RowQueue } from '../storage/ingest/row-queue.ts';
 import { createPrometheusApi } from '../query/promql/prometheus-api.ts';
@@ -34,6 +34,7 @@ import { createShardReaders } from '../cluster/shard/shard-readers.ts';
 import type { WindowBudget } from '../cluster/shard/window/window-budget.ts';
 import { createSubscriptions } from '../query/subscriptions/subscriptions.ts';
 import { type Targets, TARGETS_PATH } from '../features/targets/targets.ts';
+import type { Checks } from '../features/checks/checks.ts';
 import type { BrokerPorts } from './broker.ts';
 import type { Directory } from '../cluster/shard/directory.ts';
 import type { MemoryGuard } from './memory-guard.ts';
@@ -56,13 +57,28 @@ export interface BrokerServicePorts {
   readonly guard: MemoryGuard;
   readonly control: Pick<ControlGroup, 'raft' | 'state'>;
   /** The parts of control-clients.ts. They are created later. */
-  readonly controlClients: () => RuleSources & { readonly handlers: ControlHandlers; readonly targets: Targets };
+  readonly controlClients: () => RuleSources & {
+    readonly handlers: ControlHandlers;
+    readonly targets: Targets;
+    readonly checks: Checks;
+  };
   readonly alerts: PromqlPorts['alerts'];
   /** The error for calls at the moment; null if they are accepted. */
   readonly refusal: () => VedetteError | null;
 }
 
 export type BrokerService = ReturnType<typeof createBrokerService>;
+
+function createSessions(ports: Omit<BrokerServicePorts, 'clusterEvents'>, steps: Required<IngestPorts>['steps']) {
+  const { stops, directory, schemas, queue, config, recentWaitMs, isStrained } = ports;
+  const { id, clock, random, inspector, warn } = ports.broker;
+  const common = { directory, clock, inspector, warn };
+  const pacing = stops.add(createPacing({ ...common, self: id, isStrained, random: random.fork('pacing') }));
+  const hasNoChecks = (host: string, agent: string) => ports.controlClients().checks.votes.hearIdle(host, agent);
+  const sessions = { schemas, queue, pacing, steps, config, recentWaitMs, hasNoChecks };
+  const ingest = stops.add(createIngest({ ...common, ...sessions, random: random.fork('ingest') }));
+  return { ingest, pacing };
+}
 
 function createIntakes(
   ports: Omit<BrokerServicePorts, 'clusterEvents'>,
@@ -86,16 +102,13 @@ function createIntakes(
 
 export function createBrokerService({ broker, directory, config, clusterEvents, ...ports }: BrokerServicePorts) {
   const { id, clock, random, inspector, warn } = broker;
-  const { schemas, queue, budget, guard, refusal, stops, recentWaitMs, isStrained } = ports;
+  const { schemas, budget, guard, refusal, stops } = ports;
   const common = { directory, clock, inspector, warn };
   const readers = createShardReaders(directory, clock);
   const reach = createReachShard(directory, clock);
 
-  const pacing = stops.add(createPacing({ ...common, self: id, isStrained, random: random.fork('pacing') }));
   const steps = stops.add(createBrokerSteps({ ...common, storage: () => storage }));
-  const ingest = stops.add(
-    createIngest({ ...common, schemas, queue, pacing, steps, random: random.fork('ingest'), config, recentWaitMs }),
-  );
+  const { ingest, pacing } = createSessions({ broker, directory, config, ...ports }, steps);
   const history =
     broker.history === undefined
       ? null

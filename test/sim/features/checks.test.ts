@@ -23,7 +23,7 @@ import { DAY_MS } from '../../../src/core/base/text/units.ts';
 import { createClockView } from '../../../src/streams/time/clock-view.ts';
 import { createRandom } from '../../../src/streams/random.ts';
 import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
-import { allReady, answerOf } from '../../support/scenes.ts';
+import { allReady, answerOf, startAgent } from '../../support/scenes.ts';
 
 const test = suite('checks');
 const NOW = Date.UTC(2026, 0, 1, 12);
@@ -824,6 +824,93 @@ test('an accepted duration is quiet, also after one far longer run, and a much l
   delay.ms = 3_980;
   await cluster.until('it is told again', () => told.length > 1, 300_000);
   assert.match(told[1] ?? '', /^web firing: Check shop is slow: it takes 4 s/);
+});
+
+test('an agent without checks does not ask for any, runs a new one within two seconds, and rests again when that is deleted', async () => {
+  const { cluster, put, get, call } = await started();
+  const { clock } = cluster;
+  let calls = 0;
+  let runs = 0;
+  let isSlow = false;
+  const clients = (address: string) => {
+    const client = cluster.client(address);
+    const syncChecks: typeof client.syncChecks = (request, options) => {
+      calls++;
+      return client.syncChecks(request, options);
+    };
+    return { ...client, syncChecks };
+  };
+  const probe = createMemoryProbe(clock, () => {
+    runs++;
+    return isSlow ? { ...HEALTHY, answers: 'never' } : HEALTHY;
+  });
+  const warn = () => {};
+  const queue = openQueue({
+    disk: createMemoryDisk(clock),
+    directory: '/q',
+    clock,
+    crc32c,
+    warn,
+    limits: limits.agent,
+  });
+  const identity = { hostId: 'a' as HostId, agentId: 'agent-a-1' as AgentId, labels: {} };
+  const ports = {
+    ...identity,
+    clock,
+    warn,
+    clients,
+    probe,
+    queue,
+    brokers: cluster.addresses,
+    random: createRandom('a'),
+  };
+  const { agent } = startAgent(cluster, 'a', 1, 1_000, {
+    startChecks: (broker) => startCheckRunner({ ...ports, broker }),
+  });
+  async function callsInAMinute(): Promise<number> {
+    await cluster.advance(6_000);
+    calls = 0;
+    await cluster.advance(60_000);
+    return calls;
+  }
+
+  for (const offsetMs of [0, 300, 700]) {
+    assert.equal(await callsInAMinute(), 0);
+    await cluster.advance(offsetMs);
+    runs = 0;
+    await put('shop', SHOP);
+    await cluster.advance(2_000);
+    assert.ok(runs > 0);
+    assert.equal((await get()).state, 'up');
+    await call('/api/v1/checks/shop', 'DELETE');
+  }
+
+  // The check is deleted before the agent has reported that it has it.
+  await callsInAMinute();
+  calls = 0;
+  await put('shop', { ...SHOP, timeout: '2s' });
+  isSlow = true;
+  await cluster.until('the agent asks', () => calls > 0);
+  await cluster.advance(100);
+  await call('/api/v1/checks/shop', 'DELETE');
+  await callsInAMinute();
+  runs = 0;
+  await cluster.advance(10_000);
+  assert.equal(runs, 0);
+
+  // A new leader learns of the agent without being told to.
+  await callsInAMinute();
+  const [id] = cluster.ids as [BrokerId];
+  cluster.crash(id);
+  cluster.start(id, {});
+  await cluster.until('the broker is ready', allReady(cluster));
+  assert.equal(await callsInAMinute(), 0);
+
+  // An agent that has died while it rested is forgotten as soon as any other.
+  agent.stop();
+  await cluster.advance(limits.checks.silentMs + 1_000);
+  assert.equal((await put('shop', SHOP)).agents.length, 0);
+  assert.match((await get()).reason, /no agent with --run-checks is online/);
 });
 
 test('a probe that throws gives no vote, and its report says why', async () => {

@@ -59,6 +59,7 @@ export interface BrokerLinkPorts extends Omit<ReporterPorts, 'agentId' | 'versio
   /** The services of the host that the Hello names; null while they are not known. */
   readonly services?: () => ServiceList | null;
   readonly rows: WaitingRows;
+  readonly toldOfChecks?: (hasNone: boolean) => void;
   readonly options?: { readonly [Name in keyof typeof limits.agent]?: Millis };
 }
 
@@ -233,6 +234,7 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
     current.batcher.answered?.(response);
     if (response.serverTimeMs > 0) current.brokerClockMs = response.serverTimeMs - clock.monotonic();
     if (response.echoSentAtMs > 0) clockSkewMs = skewOf(response, clock.now());
+    ports.toldOfChecks?.(response.hasNoChecks);
     if (response.brokers.length > 0) candidates.learn(response.brokers);
     if (response.unknownSchemas.some((schema) => !refusedSchemas.has(schema))) {
       // The broker may have forgotten the schema, so a new session announces all schemas again. The rows are still in the queue. If the
@@ -246,19 +248,14 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
     const tookMs = at - (current.inflight[0]?.sentAt ?? at);
     const acked = acknowledge(current, response);
     const heartbeatMs = response.heartbeatIntervalMs || options.heartbeatMs;
+    const { sendWindow } = response;
     if (!current.accepted) {
       current.accepted = true;
       attempts.accepted();
       say(`${ports.name} reports to ${current.address}`);
-      machine.send({
-        type: 'accepted',
-        sendWindow: response.sendWindow,
-        heartbeatMs,
-        backlog: current.batcher.backlog,
-        at,
-      });
+      machine.send({ type: 'accepted', sendWindow, heartbeatMs, backlog: current.batcher.backlog, at });
     } else {
-      machine.send({ type: 'answered', acked, tookMs, sendWindow: response.sendWindow, heartbeatMs, at });
+      machine.send({ type: 'answered', acked, tookMs, sendWindow, heartbeatMs, at });
     }
     const { moveTo } = response;
     if (moveTo === '' || moveTo === current.address || !attempts.redirected(moveTo)) return;

@@ -16,6 +16,8 @@ export interface Votes extends LeaderHandlers<'syncChecks' | 'readVotes'> {
   own(names: readonly string[]): ReadonlyMap<string, Verdict> | null;
   /** Like `own`, at any broker. @throws VedetteError if the leader does not answer. */
   read(names: readonly string[]): Promise<ReadonlyMap<string, Verdict>>;
+  /** Like `Roster.hearIdle`; false unless this broker leads. */
+  hearIdle(hostId: string, agentId: string): boolean;
   /** Call this when this broker may have begun or ceased to lead. */
   readonly noteLeader: () => void;
 }
@@ -41,6 +43,7 @@ export function createVotes({ checks, leader, tokenHosts, clock }: VotesPorts): 
     noteLeader() {
       kept = leader.isLeading() ? roster() : null;
     },
+    hearIdle: (hostId, agentId) => kept?.hearIdle(hostId, agentId, checks(), clock.monotonic()) === true,
     own: (names) => (leader.isLeading() ? verdicts(names) : null),
     async read(names) {
       if (leader.isLeading()) return verdicts(names);

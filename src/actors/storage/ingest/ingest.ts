@@ -18,7 +18,12 @@ import { recordsBytes } from '../../cluster/shard/rows-codec.ts';
 import type { SchemaCache } from '../../cluster/shard/schemas.ts';
 import type { LogAgent } from './agent-questions.ts';
 import { createGatherer, type Gatherer } from './gatherer.ts';
-import { type ReceivedHeartbeat, openReportSession, type ReportSession } from './report-session.ts';
+import {
+  type ReceivedHeartbeat,
+  openReportSession,
+  type ReportSession,
+  type ReportSessionPorts,
+} from './report-session.ts';
 import type { Pacing } from './pacing.ts';
 import { createRouter } from './router.ts';
 import { createSessionRoom } from './session-room.ts';
@@ -56,7 +61,7 @@ export interface Ingest {
   stop(): void;
 }
 
-export interface IngestPorts {
+export interface IngestPorts extends Pick<ReportSessionPorts, 'hasNoChecks'> {
   readonly directory: Directory;
   readonly schemas: SchemaCache;
   readonly queue: Pick<RowQueue, 'add' | 'addUrgent' | 'urgent'>;

@@ -56,6 +56,8 @@ export interface ReportSession {
 }
 
 export interface ReportSessionPorts extends Pick<SchemaOfferPorts, 'directory' | 'sessions'> {
+  /** Called for each answer. True if the agent need not ask for checks (core/features/checks/roster.ts). */
+  readonly hasNoChecks?: (hostId: string, agentId: string) => boolean;
   /** The id of the session's statechart: BROKER/session/N. */
   readonly machineId: string;
   readonly call: ReportCall;
@@ -114,6 +116,13 @@ function duplicateWarning({ host, agents }: HostDuplicate): vedette.v1.IRejectio
 /** Any program may report, so only a text that looks like a version is kept. */
 const versionIn = ({ version }: vedette.v1.IHello): { readonly agentVersion?: string } =>
   version && /^[\w.+~-]{1,40}$/.test(version) ? { agentVersion: version } : {};
+
+function checkAgentId(id: string): void {
+  if (id === '') throw invalidArgument('hello.agent_id', 'agent_id is empty');
+  // The id is limited because it is stored in the log with the host.
+  if (id.length > agentIdMax)
+    throw invalidArgument('hello.agent_id', `agent_id is longer than ${agentIdMax} characters`);
+}
 
 export function openReportSession(ports: ReportSessionPorts): ReportSession {
   const { call, clock, router } = ports;
@@ -174,6 +183,7 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
       ackedSequence: ackedSequence,
       sendWindow: offer.isPending() ? 0 : (seat?.window(usual) ?? usual),
       heartbeatIntervalMs: heartbeatMs,
+      ...(ports.hasNoChecks?.(hello?.hostId ?? '', hello?.agentId ?? '') && { hasNoChecks: true }),
       ...extra,
     });
   }
@@ -210,10 +220,7 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
 
   function receiveHello(greeting: vedette.v1.IHello): void {
     if (hello !== null) throw invalidArgument('hello', 'only one Hello is allowed in a session');
-    if ((greeting.agentId ?? '') === '') throw invalidArgument('hello.agent_id', 'agent_id is empty');
-    // The id is limited because it is stored in the log with the host.
-    if ((greeting.agentId ?? '').length > agentIdMax)
-      throw invalidArgument('hello.agent_id', `agent_id is longer than ${agentIdMax} characters`);
+    checkAgentId(greeting.agentId ?? '');
     const host = (greeting.hostId ?? '') === '' ? null : parseReportedHostId(greeting.hostId ?? '', 'hello.host_id');
     if (host !== null) checkHost(host);
     checkHostLabels(greeting.labels ?? {}, 'hello.labels');

@@ -27,11 +27,14 @@ import { countVotes, NO_FIGURES, undecided, type Verdict, type Vote, waitingFor 
 import { cutText } from '../../base/text/cut-text.ts';
 
 type Checks = ReadonlyMap<string, StoredCheck>;
+type Teams = ReadonlyMap<string, Team>;
 type Reports = ReadonlyMap<string, vedette.v1.ICheckReport>;
 
 export interface Roster {
   /** @throws VedetteError RESOURCE_EXHAUSTED if there are too many agents. */
   hear(call: vedette.v1.SyncChecksRequest, checks: Checks, at: Millis): vedette.v1.ISyncChecksResponse;
+  /** True if the agent is known, and has nothing to run or report. Its session then stands in for its calls. */
+  hearIdle(hostId: string, agentId: string, checks: Checks, at: Millis): boolean;
   verdictOf(name: string, checks: Checks, at: Millis, now: Millis): Verdict;
 }
 
@@ -74,10 +77,28 @@ function createRoomCheck(runners: ReadonlyMap<string, Runner>, tokens: TokenHost
   };
 }
 
+function assignmentsOf(
+  { assigned, labels, reports }: Runner,
+  checks: Checks,
+  teams: Teams,
+): vedette.v1.IAssignedCheck[] {
+  let room = definitionsLengthMax;
+  return (assigned ?? []).flatMap((name) => {
+    const { check, version } = checks.get(name) ?? {};
+    if (check?.kind !== 'service' || check.paused || version === undefined) return [];
+    const isKnown = reports.get(name)?.version === version;
+    // The plan may be older than the check, and its secrets must reach only the agents that it names.
+    if (!isKnown && !matchStatedLabels(check.from, labelOf)(labels)) return [];
+    const assignment = isKnown || room <= 0 ? { definition: '' } : assignmentOf(check);
+    room -= assignment.definition.length;
+    return [{ name, version, agents: teams.get(name)?.size ?? 0, ...assignment }];
+  });
+}
+
 export function createRoster(startedAt: Millis, tokens: TokenHosts): Roster {
   const runners = new Map<string, Runner>();
   const checkRoom = createRoomCheck(runners, tokens);
-  let teams: ReadonlyMap<string, Team> = new Map();
+  let teams: Teams = new Map();
   let plannedFor: Checks | null = null;
   let plannedAt = Number.NEGATIVE_INFINITY;
   let hasChanged = false;
@@ -144,20 +165,6 @@ export function createRoster(startedAt: Millis, tokens: TokenHosts): Roster {
     return runner;
   }
 
-  function assignmentsOf({ assigned, labels, reports }: Runner, checks: Checks): vedette.v1.IAssignedCheck[] {
-    let room = definitionsLengthMax;
-    return (assigned ?? []).flatMap((name) => {
-      const { check, version } = checks.get(name) ?? {};
-      if (check?.kind !== 'service' || check.paused || version === undefined) return [];
-      const isKnown = reports.get(name)?.version === version;
-      // The plan may be older than the check, and its secrets must reach only the agents that it names.
-      if (!isKnown && !matchStatedLabels(check.from, labelOf)(labels)) return [];
-      const assignment = isKnown || room <= 0 ? { definition: '' } : assignmentOf(check);
-      room -= assignment.definition.length;
-      return [{ name, version, agents: teams.get(name)?.size ?? 0, ...assignment }];
-    });
-  }
-
   function withoutAgents({ from }: ServiceCheck, at: Millis): Verdict {
     const matches = matchStatedLabels(from, labelOf);
     if (at < settledAt || [...runners.values()].some(({ labels }) => matches(labels))) return waitingFor('its agents');
@@ -172,7 +179,15 @@ export function createRoster(startedAt: Millis, tokens: TokenHosts): Roster {
       if (known?.agentId === call.agentId && call.sequence <= known.sequence) return { undecided: true };
       const runner = note(call, at);
       plan(checks, at);
-      return runner.assigned === null ? { undecided: true } : { checks: assignmentsOf(runner, checks) };
+      return runner.assigned === null ? { undecided: true } : { checks: assignmentsOf(runner, checks, teams) };
+    },
+    hearIdle(hostId, agentId, checks, at) {
+      const runner = runners.get(hostId);
+      if (runner?.agentId !== agentId || runner.reports.size > 0) return false;
+      plan(checks, at);
+      if (runner.assigned?.length !== 0 || at - runner.heardAt >= quietMs) return false;
+      runner.heardAt = at;
+      return true;
     },
     verdictOf(name, checks, at, now) {
       plan(checks, at);

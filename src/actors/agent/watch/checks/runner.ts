@@ -3,6 +3,9 @@
 //   leader ◀── last results, every 2 s ──┐
 //      └────── the agent's checks ─▶ runs ─┴─▶ samples ─▶ queue on disk ─▶ sender ─▶ broker
 //
+// An agent without checks rests while the leader says so in its session. Each answer puts off the next call by one
+// interval, so the calls begin again by themselves when the answers stop.
+//
 // Without the brokers, the agent goes on with the checks that it has. Their samples wait in a queue of their own, and are no votes.
 import SnappyJS from 'snappyjs';
 import { createCheckSamples } from '../../../../core/features/checks/samples.ts';
@@ -12,7 +15,7 @@ import { limits } from '../../../../core/base/limits.ts';
 import { vedette } from '../../../../core/data/proto/proto.ts';
 import type { Timer } from '../../../../streams/time/clock.ts';
 import { repeat } from '../../../../streams/time/repeat.ts';
-import type { AgentScraper } from '../../agent.ts';
+import type { CheckRunner } from '../../agent.ts';
 import { type AnyBrokerPorts, createAnyBroker } from '../../link/any-broker.ts';
 import { type Loss, REPORTED_MS } from '../../losses.ts';
 import { createProblemLog } from '../../../../streams/problem-log.ts';
@@ -32,7 +35,7 @@ const { syncMs, gatherMs, queueMs, queueBehindMs } = limits.checks;
 const FAILURES_BEFORE_WARNING = 10;
 const RETRY_MS: Millis = 500;
 
-export function startCheckRunner(ports: RunnerPorts): AgentScraper {
+export function startCheckRunner(ports: RunnerPorts): CheckRunner {
   const { clock, hostId, agentId, labels } = ports;
   const stopping = new AbortController();
   const { signal } = stopping;
@@ -42,6 +45,7 @@ export function startCheckRunner(ports: RunnerPorts): AgentScraper {
   const anyBroker = createAnyBroker(ports);
   let next: { readonly timer: Timer; readonly at: Millis } | null = null;
   let isSyncing = false;
+  let isResting = false;
   let sequence = 0;
   let failures = 0;
 
@@ -71,6 +75,15 @@ export function startCheckRunner(ports: RunnerPorts): AgentScraper {
 
   syncWithin(0);
   return {
+    told(hasNoChecks) {
+      if (isResting && !hasNoChecks) syncWithin(0);
+      // Only a call ends a check that was deleted before its first report.
+      isResting = hasNoChecks && runs.reports().length === 0;
+      if (!isResting) return;
+      next?.timer.cancel();
+      next = null;
+      syncWithin(syncMs);
+    },
     get counts() {
       return samples.counts();
     },
