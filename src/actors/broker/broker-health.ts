@@ -8,8 +8,9 @@ import { limits } from '../../core/base/limits.ts';
 import { shortList } from '../../core/base/text/units.ts';
 import { votersOf } from '../../machines/raft/membership.ts';
 import { consume } from '../../streams/channel.ts';
-import type { Clock, Timer } from '../../streams/time/clock.ts';
-import { oncePerTurn } from '../../streams/time/repeat.ts';
+import type { Timer } from '../../streams/time/clock.ts';
+import { alignedDelay, oncePerTurn } from '../../streams/time/repeat.ts';
+import type { ChorePorts } from '../cluster/peers/chores.ts';
 import type { RaftGroup } from '../cluster/raft/raft-group.ts';
 import type { Shard } from '../cluster/shard/shard.ts';
 import type { Json } from '../base/api/table/json.ts';
@@ -108,13 +109,18 @@ const { unreadyEveryMs, readyEveryMs } = limits.health;
  * of the applied index.
  * @param checkHealth returns true if the broker is ready.
  */
-export function watchHealth(clock: Clock, changes: Observable<unknown>, checkHealth: () => boolean): Timer {
+export function watchHealth(
+  { peers, clock }: ChorePorts,
+  changes: Observable<unknown>,
+  checkHealth: () => boolean,
+): Timer {
   let stopped = false;
   let timer = clock.after(unreadyEveryMs, check);
 
   function check(): void {
     timer.cancel();
-    const wait = checkHealth() ? readyEveryMs : unreadyEveryMs;
+    const readyMs = peers.views.length === 0 ? limits.peers.aloneWatchMs : readyEveryMs;
+    const wait = checkHealth() ? alignedDelay(clock, readyMs) : unreadyEveryMs;
     if (!stopped) timer = clock.after(wait, check);
   }
 

@@ -385,7 +385,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     control.work.finish(() => handOver({ ...transfers, groups: raft.groups.values() }, done));
   }
 
-  const healthTimer = watchHealth(clock, merge(control.raft.statusChanges, shardChanges), () => {
+  const healthTimer = watchHealth({ peers, clock }, merge(control.raft.statusChanges, shardChanges), () => {
     const { ready: isReady, reasons } = health();
     lifecycle.noteHealth(isReady);
     // A joining broker is ready with a part of the log. The entry that has added it is recent.

@@ -73,12 +73,16 @@ interface Peer {
 
 const { probeEveryMs, probeAgainMs, usualWaitMs } = limits.overload;
 const { stallMs, longStallMs, reconnectMs, silentMs, leaveMs, leaveIntervals, reportValidMs } = limits.overload;
-const { beatMs } = limits.peers;
+const { beatMs, aloneWatchMs } = limits.peers;
 const UPDATE_EVERY_MS: Millis = 5;
+/** A broker without peers probes less often when no probe has had to wait for this time. */
+const CALM_MS: Millis = 30_000;
 const NEVER: Millis = Number.NEGATIVE_INFINITY;
 
 /** After a wait, work has piled up, and agents may have to connect again. */
 const catchUpMs = (waitedMs: Millis): Millis => Math.min(2 * waitedMs, reconnectMs);
+/** True if a stall between two rare probes fits into the half interval by which a heartbeat may be late. */
+const allowsRareProbes = (heartbeatMs: Millis): boolean => heartbeatMs >= 2 * (aloneWatchMs + stallMs);
 const isOverloaded = ({ state }: LoadReport): boolean => state === 'overloaded' || state === 'recovering';
 const isBehind = ({ state }: LoadReport): boolean => state === 'lagging' || state === 'overloaded';
 
@@ -99,6 +103,14 @@ const where = (reports: Map<BrokerId, LoadReport | null>, matches: (report: Load
 
 const delaysAny = (peers: Iterable<Peer>, at: Millis): boolean =>
   [...peers].some(({ report, reportedAt }) => report?.delaysHeartbeats === true && at - reportedAt < silentMs);
+
+function followMembers(others: Map<BrokerId, Peer>, { peers, clock }: OverloadWatchPorts): void {
+  const ids = peers.views.map(({ id }) => id);
+  for (const id of others.keys()) if (!ids.includes(id)) others.delete(id);
+  for (const id of ids)
+    if (!others.has(id))
+      others.set(id, { heardAt: clock.monotonic(), closedAt: null, report: null, reportedAt: NEVER });
+}
 
 export function createOverloadWatch(ports: OverloadWatchPorts): OverloadWatch {
   const { self, peers, clock, warn } = ports;
@@ -124,6 +136,7 @@ export function createOverloadWatch(ports: OverloadWatchPorts): OverloadWatch {
   let overloadedAt = NEVER;
   let announcedAt = NEVER;
   let longestWait = { ms: 0, endedAt: NEVER };
+  let waitedAt = updatedAt;
   let probeDueAt = updatedAt + probeEveryMs;
   let probeTimer = clock.after(probeEveryMs, probe);
 
@@ -134,10 +147,9 @@ export function createOverloadWatch(ports: OverloadWatchPorts): OverloadWatch {
       update(at);
       if (waitedMs >= recentWaitMs()) longestWait = { ms: waitedMs, endedAt: at };
       machine.send({ type: 'probed', waitedMs: countedWaitMs(waitedMs, ports.slowingForMs()), at });
-      const nextMs =
-        waitedMs < probeAgainMs && machine.snapshot.context.debtMs === 0
-          ? alignedDelay(clock, probeEveryMs)
-          : probeAgainMs;
+      if (waitedMs >= probeAgainMs || machine.snapshot.context.debtMs > 0) waitedAt = at;
+      const mayRest = others.size === 0 && at - waitedAt > CALM_MS && allowsRareProbes(ports.heartbeatMs());
+      const nextMs = waitedAt === at ? probeAgainMs : alignedDelay(clock, mayRest ? aloneWatchMs : probeEveryMs);
       probeDueAt = at + nextMs;
       probeTimer = clock.after(nextMs, probe);
     });
@@ -212,14 +224,7 @@ export function createOverloadWatch(ports: OverloadWatchPorts): OverloadWatch {
     peers.send(to, { kind: 'hostHeartbeats', hosts: [], relay: false, load });
   }
 
-  function noteMembers(): void {
-    const ids = peers.views.map(({ id }) => id);
-    for (const id of others.keys()) if (!ids.includes(id)) others.delete(id);
-    for (const id of ids)
-      if (!others.has(id))
-        others.set(id, { heardAt: clock.monotonic(), closedAt: null, report: null, reportedAt: NEVER });
-  }
-
+  const noteMembers = (): void => followMembers(others, ports);
   noteMembers();
   const subscription = consume(peers.changes, noteMembers);
   subscription.add(

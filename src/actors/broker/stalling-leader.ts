@@ -6,23 +6,23 @@
 import { cached } from '../../core/base/cached.ts';
 import { type BrokerId, groupNumber, type Millis } from '../../core/base/ids.ts';
 import { limits } from '../../core/base/limits.ts';
-import type { Clock } from '../../streams/time/clock.ts';
-import { repeat } from '../../streams/time/repeat.ts';
+import { type ChorePorts, repeatChore } from '../cluster/peers/chores.ts';
 import type { ControlGroup } from '../cluster/control/control-group.ts';
 import type { RaftGroups } from '../cluster/peers/raft-groups.ts';
 import type { RaftGroup } from '../cluster/raft/raft-group.ts';
 
-export interface StallingLeaderPorts {
+export interface StallingLeaderPorts extends ChorePorts {
   readonly self: BrokerId;
   readonly raft: Pick<RaftGroups, 'groups' | 'fitness'>;
   readonly control: Pick<ControlGroup, 'work'> & { readonly features: Pick<ControlGroup['features'], 'has'> };
-  readonly clock: Clock;
   readonly warn: (message: string) => void;
 }
 
 const { attemptsMax, restMs } = limits.slowness;
 
-export function handOverWhenStalling({ self, raft, control, clock, warn }: StallingLeaderPorts): { stop(): void } {
+export function handOverWhenStalling({ self, raft, control, peers, clock, warn }: StallingLeaderPorts): {
+  stop(): void;
+} {
   const transferring = new Set<RaftGroup>();
   const failures = new Map<RaftGroup, { count: number; restsUntil: Millis }>();
 
@@ -45,7 +45,7 @@ export function handOverWhenStalling({ self, raft, control, clock, warn }: Stall
     else begin();
   }
 
-  const timer = repeat(clock, limits.moving.everyMs, () => {
+  const timer = repeatChore({ peers, clock }, limits.moving.everyMs, () => {
     if (!raft.fitness.isStalling()) return failures.clear();
     // Earlier releases do not say when they are slow, so they would always look fit.
     if (!control.features.has('release-0.5')) return;

@@ -14,7 +14,7 @@ import type { BrokerId, Millis, ShardId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { consume } from '../../../streams/channel.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
-import { repeat } from '../../../streams/time/repeat.ts';
+import { repeatChore } from '../peers/chores.ts';
 import type { Peers } from '../peers/peers.ts';
 import { isLinked } from '../peers/relay.ts';
 import type { Directory } from '../shard/directory.ts';
@@ -128,7 +128,7 @@ export function createClusterWatch(ports: ClusterWatchPorts): { stop(): void } {
   }
 
   const subscription = consume(merge(raft.statusChanges, peers.changes), reportChanges);
-  const timer = repeat(clock, watchEveryMs, reportChanges);
+  const timer = repeatChore(ports, watchEveryMs, reportChanges, limits.peers.aloneWatchMs);
   return {
     stop() {
       subscription.unsubscribe();

@@ -11,7 +11,8 @@ import type { UncertainGroups } from '../../../streams/envelope.ts';
 import type { RaftGroup } from '../raft/raft-group.ts';
 import type { Peers } from '../peers/peers.ts';
 import type { ShardLeaders } from '../shard/placement/shard-leaders.ts';
-import { oncePerTurn, repeat } from '../../../streams/time/repeat.ts';
+import { oncePerTurn } from '../../../streams/time/repeat.ts';
+import { repeatChore } from '../peers/chores.ts';
 
 export interface LostDisks {
   /** The groups in which the broker may have lost what it acknowledged, and so does not vote. Empty if it is not connected. */
@@ -32,7 +33,7 @@ export interface LostDisksPorts {
   readonly claimOf: ShardLeaders['claimOf'];
   /** Emits when the role of a group may have changed. */
   readonly changes: Observable<unknown>;
-  readonly peers: Pick<Peers, 'send' | 'views'>;
+  readonly peers: Pick<Peers, 'send' | 'views' | 'changes'>;
   /** True if any broker knows of a cluster. Then an empty disk is a lost one. */
   readonly isFounded: () => boolean;
   readonly clock: Clock;
@@ -107,7 +108,7 @@ export function createLostDisks(ports: LostDisksPorts): LostDisks {
   }
 
   const subscription = consume(changes, sendChangesLater);
-  const checkTimer = repeat(clock, limits.peers.beatMs, check);
+  const checkTimer = repeatChore(ports, limits.peers.beatMs, check);
 
   return {
     uncertainOf: (broker) => (isFounded() ? uncertainOf(broker) : []),

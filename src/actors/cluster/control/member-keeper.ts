@@ -14,7 +14,7 @@ import type { Clock } from '../../../streams/time/clock.ts';
 import type { RaftStatus } from '../raft/raft-group.ts';
 import type { ControlGroup } from './control-group.ts';
 import type { Peers } from '../peers/peers.ts';
-import { repeat } from '../../../streams/time/repeat.ts';
+import { repeatChore } from '../peers/chores.ts';
 
 export interface MemberKeeperPorts {
   readonly self: BrokerId;
@@ -98,7 +98,7 @@ export function createMemberKeeper({ self, control, peers, clock, holdsReplicas 
   }
 
   const subscription = consume(merge(raft.statusChanges, control.changes, peers.changes), checkMembers);
-  const timer = repeat(clock, keeperEveryMs, checkMembers);
+  const timer = repeatChore({ peers, clock }, keeperEveryMs, checkMembers);
 
   return {
     stop() {

@@ -19,7 +19,8 @@ import {
   rowBytes,
   type RpcMessage,
 } from '../../../streams/envelope.ts';
-import { repeat } from '../../../streams/time/repeat.ts';
+import type { Timer } from '../../../streams/time/clock.ts';
+import { type ChorePorts, repeatChore } from './chores.ts';
 import { type RefusalReason, refusalFor, PEER_PROTOCOL } from './handshake.ts';
 import { createOutbox } from './outbox.ts';
 import type { Peers, PeersPorts } from './peers.ts';
@@ -129,17 +130,8 @@ export function createPeers(ports: PeersPorts): Peers {
       warn(`could not accept a peer at ${peer.remoteAddress}: ${describeError(error)}`);
     }
   });
-  let tickedAt = clock.monotonic();
-  let wasSkipped = false;
-  const ticking = repeat(clock, tickMs, () => {
-    // After a pause of this process, the messages of the others are still unread. They get one interval before silence counts.
-    wasSkipped = !wasSkipped && clock.monotonic() - tickedAt > 2 * tickMs;
-    tickedAt = clock.monotonic();
-    if (wasSkipped) return;
-    for (const link of links.values()) link.tick();
-  });
 
-  return {
+  const peers: Peers = {
     get views() {
       return [...links.values()].map((link) => ({
         refuses: refusals.refuses(link.id, clock.monotonic()),
@@ -172,4 +164,18 @@ export function createPeers(ports: PeersPorts): Peers {
       for (const link of links.values()) link.end();
     },
   };
+  const ticking = startTicking({ peers, clock }, links);
+  return peers;
+}
+
+function startTicking({ peers, clock }: ChorePorts, links: ReadonlyMap<BrokerId, PeerLink>): Timer {
+  let tickedAt = clock.monotonic();
+  let wasSkipped = false;
+  return repeatChore({ peers, clock }, tickMs, () => {
+    // After a pause of this process, the messages of the others are still unread. They get one interval before silence counts.
+    wasSkipped = !wasSkipped && clock.monotonic() - tickedAt > 2 * tickMs;
+    tickedAt = clock.monotonic();
+    if (wasSkipped) return;
+    for (const link of links.values()) link.tick();
+  });
 }

@@ -140,6 +140,10 @@ export const peers = {
   downAfterMs: 10_000,
   /** The interval at which silence is checked. */
   tickMs: 500,
+  /** A broker without peers does the chores of a cluster at this interval, … */
+  aloneChoresMs: 5_000,
+  /** … and looks at its own health and load at this one. */
+  aloneWatchMs: 1_000,
   /** The interval at which brokers repeat their news to each other, such as shard leaders and host heartbeats. Not Raft's heartbeat. */
   beatMs: 1_000,
   /** The interval at which the latency of links is measured. In a large cluster, they take turns. */

@@ -1,5 +1,7 @@
+import { Subject } from 'rxjs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { Peers } from '../../../../src/actors/cluster/peers/peers.ts';
 import { handOverWhenStalling } from '../../../../src/actors/broker/stalling-leader.ts';
 import type { RaftGroup } from '../../../../src/actors/cluster/raft/raft-group.ts';
 import type { BrokerId } from '../../../../src/core/base/ids.ts';
@@ -23,6 +25,7 @@ test('if no broker takes over, a stalling leader tries each, and then rests so t
     self: 'b1' as BrokerId,
     raft: { groups: new Map([['control', group]]), fitness },
     control: { work: { add() {}, finish: (done) => done() }, features: { has: () => isUpgraded } },
+    peers: { views: [{ id: 'b2' }, { id: 'b3' }] as unknown as Peers['views'], changes: new Subject<void>() },
     clock,
     warn() {},
   });

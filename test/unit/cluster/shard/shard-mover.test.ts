@@ -1,4 +1,5 @@
 // Moving the shards that a broker leads: one step at a time for each shard, and limits for transfers of data and of leadership.
+import { Subject } from 'rxjs';
 import { strict as assert } from 'node:assert';
 import { suite } from 'uvu';
 import { createShardMover } from '../../../../src/actors/cluster/shard/placement/shard-mover.ts';
@@ -65,6 +66,7 @@ function world(wanted: BrokerId[][]) {
     hasHistory: () => true,
     isLayoutShared: () => true,
     peers: {
+      changes: new Subject<void>(),
       get views() {
         return [b, c, d].map((id) => ({
           id,

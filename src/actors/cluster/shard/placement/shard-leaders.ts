@@ -17,7 +17,8 @@ import type { ShardLead, ShardLeads } from '../../../../streams/envelope.ts';
 import type { Shard } from '../shard.ts';
 import type { Layouts } from './layout.ts';
 import type { Peers } from '../../peers/peers.ts';
-import { oncePerTurn, repeat } from '../../../../streams/time/repeat.ts';
+import { oncePerTurn } from '../../../../streams/time/repeat.ts';
+import { repeatChore } from '../../peers/chores.ts';
 
 export interface ShardLeaders {
   /** The leader of the shard; null if no connected broker claims to lead it. */
@@ -54,7 +55,7 @@ export interface ShardLeadersPorts {
   readonly layouts: Pick<Layouts, 'current'>;
   /** Emits when a replica on this broker was opened or removed, or the status of its group changed. */
   readonly shardChanges: Observable<void>;
-  readonly peers: Pick<Peers, 'send' | 'views'>;
+  readonly peers: Pick<Peers, 'send' | 'views' | 'changes'>;
   readonly clock: Clock;
 }
 
@@ -107,7 +108,7 @@ export function createShardLeaders(ports: ShardLeadersPorts): ShardLeaders {
   });
 
   const subscription = consume(shardChanges, leadershipChanged);
-  const timer = repeat(clock, limits.peers.beatMs, tellAll);
+  const timer = repeatChore(ports, limits.peers.beatMs, tellAll);
 
   function latest(shard: ShardId): { readonly leader: BrokerId | null; readonly claim: ShardLead | null } {
     let claim = ownClaim(shards.get(shard));

@@ -19,7 +19,7 @@ import type { RaftStatus } from '../../raft/raft-group.ts';
 import type { Shard } from '../shard.ts';
 import type { Layouts } from './layout.ts';
 import type { Peers } from '../../peers/peers.ts';
-import { repeat } from '../../../../streams/time/repeat.ts';
+import { repeatChore } from '../../peers/chores.ts';
 import { isLinked } from '../../peers/relay.ts';
 
 export interface ShardMoverPorts {
@@ -29,7 +29,7 @@ export interface ShardMoverPorts {
   /** True if the layout is based on the current members of the cluster. */
   readonly knowsMembers: () => boolean;
   readonly isLayoutShared: () => boolean;
-  readonly peers: Pick<Peers, 'views'>;
+  readonly peers: Pick<Peers, 'views' | 'changes'>;
   /** Samples per second in the shards that each broker leads. */
   readonly loads: () => ReadonlyMap<BrokerId, number>;
   /** True if a broker is behind. A change of leader would then only add to its work, unless it balances the load. */
@@ -177,7 +177,7 @@ export function createShardMover(ports: ShardMoverPorts): { stop(): void } {
     }
   }
 
-  const timer = repeat(clock, everyMs, moveShards);
+  const timer = repeatChore(ports, everyMs, moveShards);
   return {
     stop() {
       stopped = true;
