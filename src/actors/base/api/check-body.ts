@@ -24,16 +24,24 @@ const UNITS: Readonly<Record<string, string>> = { string: ' characters long', ar
 
 let loading: Promise<Schemas> | null = null;
 
-/** Most brokers never need a schema, and save the 100 ms and 6 MB that zod and the schemas take to load. */
+/** Most brokers never need all schemas, and save the 100 ms and 6 MB that they take to load. */
 export function loadSchemas(): Promise<Schemas> {
   loading ??= import('./table/schemas.ts').then(({ schemas }) => schemas);
   return loading;
 }
 
+/** Every installed server gets tokens and the reports of its dashboard. */
+async function loadUsualSchemas(): Promise<Partial<Schemas>> {
+  const { accessSchemas } = await import('./table/schemas/access-schemas.ts');
+  const { upkeepSchemas } = await import('./table/schemas/upkeep-schemas.ts');
+  return { ...accessSchemas, ...upkeepSchemas };
+}
+
 /** @throws VedetteError INVALID_ARGUMENT */
 export async function checkBody(name: SchemaName, body: unknown): Promise<void> {
   const fields = fieldsOf(body);
-  const { error } = (await loadSchemas())[name].safeParse(fields, { error: expectationOf, reportInput: true });
+  const schema = (await (loading ?? loadUsualSchemas()))[name] ?? (await loadSchemas())[name];
+  const { error } = schema.safeParse(fields, { error: expectationOf, reportInput: true });
   if (error !== undefined) throw explain(error.issues, []);
 }
 
