@@ -1,6 +1,10 @@
 // Whether Explain finds real faults through a real agent, broker and API, and whether it stays silent without one. Each fault is a process
 // with a random name (support/load.c) beside steady decoys. The part without faults counts only on a machine with no other work.
 //
+// After 40 s, Explain is asked about ranges of 9 s without a fault. Then come the faults: 0.3 core, a leak of 30 MB/s, writes of 20 MB/s,
+// or 0.3 core in short-lived children. One decoy uses 0.2 core, and another holds 400 MB. A fault has no unit of its own, so for writes,
+// a rise of the written bytes counts as the culprit, too. The run takes eight minutes.
+//
 //   vedette bench culprits [--trials=20] [--quiet=20] [--seconds=10] [--data=DIR] [--json]     needs a C compiler
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';

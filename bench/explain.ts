@@ -1,5 +1,8 @@
 // Explain through the ingest and the HTTP API of three brokers: its time for one host and for all, and how well it ranks real faults.
 //
+// The range is five minutes, so 25 minutes are read from memory. In the faults, each service is a host, and its series have no units.
+// Avg@5 is the mean of the shares of faults whose service comes first, among the first two, and so on up to five.
+//
 //   vedette bench explain [--seconds=3] [--hosts=20] [--metrics=200] [--faults=DIR] [--data=DIR] [--json]
 //
 //   --faults   the folder `sock-shop-data` of github.com/azamikram/rcd (docs/benchmarks.md has its credit)

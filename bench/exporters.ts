@@ -1,6 +1,9 @@
 // Sends the past of a fleet of node_exporters by remote write, at full speed, and then asks the queries of a dashboard. With --peers,
 // VictoriaMetrics gets the same. It needs Debian's prometheus-node-exporter.
 //
+// The series are those of this machine's node_exporter, as a server with 32 cores would have them. They go to one of three brokers as
+// Prometheus would send them: in four queues, with 2,000 samples in a request.
+//
 // Brokers write a file when an hour ends. So their clocks begin some hours behind, and advance by one after each hour of samples, and after
 // the last sample. The processor time then includes the files of all samples, in their usual size.
 //

@@ -1,6 +1,9 @@
 // The history files of one of 16 shards, in a small fleet and in a large one. The broker's own code cuts, writes and merges them.
 // With --peers, release 0.4.0 gets the same rows.
 //
+// The hosts are those of `bench agents`. The run ends with the first merge after 15 million samples. Time and memory are those of the
+// history process. The samples repeat after --seconds. That is no whole minute, or rollups would take almost no room.
+//
 //   vedette bench fleet-files [--hosts=10000] [--seconds=307] [--peers] [--data=DIR] [--json]
 import { existsSync, mkdtempSync } from 'node:fs';
 import { schemaOf } from '../src/actors/cluster/shard/schemas.ts';

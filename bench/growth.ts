@@ -1,6 +1,8 @@
 // The traffic of the busiest broker while a simulated cluster grows, with as many hosts for each broker. Each host has its own session, and
 // sends a row every second. The counts do not depend on this machine.
 //
+// Messages count in both directions, and bytes only to and from other brokers. The run takes ten minutes, and 4 GB.
+//
 //   vedette bench growth [--seconds=6] [--json]
 import { tap } from 'rxjs';
 import { createWorld } from '../scenarios/engine/world/create-world.ts';

@@ -1,5 +1,8 @@
 // Imports the past of a fleet of node_exporters from a real Prometheus, while each of its hosts also sends a live sample every second.
 // It needs Debian's prometheus and prometheus-node-exporter.
+//
+// The series are those of `bench exporters`, scraped every 15 s. The time ends when all full files are written. At the end,
+// `vedette prometheus compare` must find no difference.
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { promisify } from 'node:util';

@@ -1,6 +1,7 @@
 // Measures how long acknowledgements take while the brokers write history files, merge them, and answer a query for a whole day from them
 // every second. Between such windows are others in which the history stands still, so that both are measured on the same brokers and machine.
 // The files that were due meanwhile are written in the next busy window, so it has twice the usual work.
+// The files are much smaller than usual, so there is much to merge. The run fails without a merge, or if an answer is incomplete.
 //
 //   vedette bench ingest-history [--seconds=90] [--hosts=1000] [--metrics=60] [--shards=16] [--data=DIR] [--json]
 //

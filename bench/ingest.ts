@@ -1,6 +1,10 @@
 // Sends samples to three brokers on this machine: first once a second, as agents do, and then back-dated ones as fast as possible.
 // Fails if a session ends, a sample is rejected, or an acknowledged sample is missing on a broker.
 //
+// Each part has a new cluster, and its first five seconds do not count. One connection to each broker carries up to 100 hosts in a batch.
+// Once a second, an acknowledgement counts from the full second. At full speed, a batch has five rows of each host.
+// Memory is the median of one process's resident memory. The bytes on disk are those of one copy after the stop.
+//
 //   vedette bench ingest [--seconds=20] [--hosts=1000] [--metrics=60] [--shards=16] [--subscribers=0] [--data=DIR] [--json] [--peers]
 //
 //   --subscribers   subscriptions to all rows during the whole run; by default there is one, at the end of the first part

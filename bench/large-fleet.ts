@@ -1,5 +1,10 @@
 // What the built-in rules and the first page cost with a large fleet on one broker, also while half of its hosts are offline.
 //
+// A forwarder sends the hosts' heartbeats, and a row of each every 30 s. The hosts share eight sets of 120 to 250 series. The broker is
+// measured without rules, and then with all built-in ones. Then half of the hosts fall silent, and a webhook must get each alert. That
+// phase is measured twice, because the leader looks for the causes of up to 2,000 alerts in its first two minutes.
+// The bytes of the first page are those of the lists of hosts and alerts, before compression.
+//
 //   vedette bench large-fleet [--hosts=10000] [--seconds=60] [--port=19400] [--peers] [--data=DIR] [--json]
 import { createServer } from 'node:http';
 import { json } from 'node:stream/consumers';

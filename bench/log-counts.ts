@@ -1,5 +1,7 @@
 // The cost of --count-logs, --certificates and --connections for an installed agent beside nginx. The broker has another copy of Node.js, and shares no memory.
 //
+// A flood in the journal is left out, because journald limits its rate.
+//
 //   sudo vedette bench log-counts [--seconds=60] [--json]
 import { benchFlags } from './flags.ts';
 import { bootSystemd } from './machines/systemd.ts';

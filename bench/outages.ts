@@ -1,6 +1,21 @@
 // Whether vedette tells of outages on real servers with no rule from its user, and stays quiet about harmless events. All cases run at the
 // same time, in namespaces. outages/cases has them. With --cases=chain: whether its messages name the right cause.
 //
+// The cases begin after two calm minutes, or 45 s if no site has visitors. Each outage has its own receiver, so it waits for no other.
+//
+//   proof         A client succeeds before the cause, and fails in the expected way after it and at the end. After a harmless event,
+//                 it succeeds. A case without a proof fails the run.
+//   told          The labels of an alert in a message name the port, unit, container, program, mount point or check, or a host that
+//                 the case has to itself. An alert that another case's alert holds back does not count.
+//   messages      Those with a new alert about the outage, or an update of one.
+//   wrong cause   The `cause` of such an alert names an alert, unit, container, program, package or address outside the case, or none.
+//   false alarm   Any other alert, except for those that outages/shared-machine.ts finds true.
+//
+// Docker runs beside its host's machine, so the agent sees the output of containers, but not their processes or connections.
+//
+// Run one group at a time: `servers` alone fills two cores. The first run downloads Debian's packages. --json has every message in
+// `transcript`. --prove runs without vedette, so leave out the cases `gets-connected` and `host-agent-restart-and-reboot`, which use it.
+//
 //   sudo vedette bench outages [--group=NAME] [--cases=PATTERN] [--prove] [--priority] [--seconds=300] [--json]
 import { benchFlags } from './flags.ts';
 import { checkNeeds } from './machines/needs.ts';

@@ -1,5 +1,11 @@
 // What three brokers do with more agents than they can serve, and after a restart of all. The agents are those of `bench agents`.
 //
+// The added agents later stop sampling. Last, all brokers are killed, and start again after 5 s. An agent is current when it has at most
+// two rows left. The pace is the time between the batches of a slowed agent. All agents share one thread, which needs a core of its own.
+//
+// After the restart, the log and the agents' TLS handshakes fill two cores. An agent that has waited for 12 s tries another broker, which
+// adds a handshake. So a much longer line of agents grows by itself.
+//
 //   vedette bench overload [--agents=500] [--times=2] [--shards=16] [--cores=LIST] [--seconds=20] [--data=DIR] [--json]
 //
 //   --agents  report all the time

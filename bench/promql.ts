@@ -1,6 +1,9 @@
 // Sends every PromQL function, aggregation and operator to three brokers, with as much data as the limits allow, while hosts report. Fails if
 // an acknowledgement waits a second, if there is an election, or if a query gets an answer that it should not.
 //
+// Long queries, regular expressions, lists and large answers follow, and then 60 queries at once. Each broker gets a batch of rows every
+// 100 ms. A leader that hands a shard over to even out the load does not count as an election.
+//
 //   vedette bench promql [--seconds=1] [--data=DIR] [--json]
 //
 //   --seconds   the `timeout` of each query

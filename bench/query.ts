@@ -1,6 +1,9 @@
 // Aggregates over 300 s of 1,000 hosts × 60 metrics. Measures the query engine of one broker, the latency for a client of three brokers, and how
 // much queries delay the acknowledgement of new samples.
 //
+// The broker that is asked has replicas of all shards, so it answers alone. The run fails if VictoriaMetrics names other hosts.
+// The p99 of acknowledgements comes from about 80 batches, so it is nearly the worst of them.
+//
 //   vedette bench query [--seconds=5] [--hosts=1000] [--metrics=60] [--shards=16] [--data=DIR] [--json] [--peers]
 //
 //   --peers   also runs the queries on VictoriaMetrics, with the same samples (Debian's victoria-metrics)

@@ -1,5 +1,7 @@
 // The memory of one broker for the series of one large target, as kube-state-metrics has them: 20 metrics of each pod, with six labels. No
 // two series share a definition, which is the worst case. With --peers, VictoriaMetrics gets the same.
+//
+// The broker gets five scrapes at full speed. Its resident memory is read five seconds later, and its peak after three queries.
 import { createHash } from 'node:crypto';
 import { compress } from 'snappyjs';
 import { prometheus } from '../src/core/data/proto/proto.ts';

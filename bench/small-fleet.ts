@@ -1,6 +1,9 @@
 // The memory of the server of `bench idle` after it has watched ten agents for two days. The past is sent at full speed, and the server's
 // clock advances with it. Then the agents of `bench agents` report in real time.
 //
+// The last six hours have a row each second, and the others one every four. The run fails unless a query finds every row.
+// The memory is measured late, because a broker holds more after a load, until V8 shrinks its heap some two minutes later.
+//
 //   vedette bench small-fleet [--agents=10] [--days=2] [--seconds=210] [--data=DIR] [--json]
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';

@@ -1,5 +1,7 @@
 // How long a broker that keeps stalling goes on leading, beside two healthy ones.
 //
+// The leader of the control group blocks for 700 ms and runs for 30 ms, again and again.
+//
 //   vedette bench stalls [--seconds=30] [--peers] [--data=DIR] [--json]
 //
 //   --seconds  the time for which the brokers are healthy, and then the time for which one stalls

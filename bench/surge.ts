@@ -5,6 +5,9 @@
 //   agents join, 25 a second ─▶ all report for --seconds ─▶ they stop sampling, and send their queues for a minute, beside queries
 //   ─▶ they give up the rows that they have never sent ─▶ the brokers must have exactly the others
 //
+// The agents have the product's link and encoder, but make each row when it is first sent. They use X25519, check no certificate, and do
+// not wait for answers to their pings.
+//
 // One more agent dies when all have joined. The run fails unless this version meets every goal.
 import { mkdirSync } from 'node:fs';
 import type { HostsAnswer } from '../src/actors/query/queries/fetch-hosts.ts';

@@ -1,4 +1,21 @@
 // The month of `bench exporters`: the size of the history, the cost of writing it, and queries over all of it.
+//
+// This machine's node_exporter and agent are recorded for five minutes, beside a small load. Stretches of that are replayed in random
+// order, with up to 10 % of noise on each change:
+//
+//   month       30 days of 30 hosts with 2 cores, every 15 s; only the series that the queries ask for
+//   exporters   a day of 8 hosts with 32 cores and all series, every 15 s
+//   agents      8 hours of 8 agents, every second
+//
+// The broker's own store writes and merges each set hour by hour. Its cost begins with the entries of the log, and leaves out the search
+// for damaged files. VictoriaMetrics imports JSON and merges all its parts; its cost includes the parsing, and its size the index.
+//
+// Brokers get the month's files, and 20 more minutes by remote write. Each query has 481 steps and `nocache=1`. Before each, the servers
+// restart, and their files leave the page cache. A figure is the processor time of all servers and their children: the first time, and
+// the median of seven repeats. The run fails if an answer has a warning, or differs from another by more than a billionth.
+// VictoriaMetrics defines `rate` differently, so there only its series and times are compared.
+//
+// --keep saves the recording and the files; remove a folder there to make it again. A short trial: --days=1 --hosts=4 --record=30 --queries=CPU
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { HOUR_MS } from '../../src/core/base/text/units.ts';
 import type { BenchFlags } from '../flags.ts';

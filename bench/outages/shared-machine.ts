@@ -1,5 +1,8 @@
 // All hosts of the benchmark share one kernel with each other, and with whatever else runs here. So each agent reports the processors, the
 // memory and the clock of the whole machine. An alert about these is no false alarm if it is true, which the benchmark measures by itself.
+//
+// `cpu-high` and `brokers-overloaded` are true above a load of 85 %; for the second, work at a low priority does not count.
+// `oom-kill` and `clock-not-synchronized` are true if the kernel confirms them.
 import { readFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 import type { Commands } from '../machines/commands.ts';

@@ -1,5 +1,10 @@
 // The day of `bench exporters`: queries over the last hour, 6 hours and 24 hours, while samples keep arriving. The long ranges need files
 // and memory together.
+//
+// 2 % of the series get a new label every ten minutes. Each query is asked five times, with `nocache=1` and up to 480 steps. Each of the
+// 200 panels has another metric of one host, with a step of a minute. The panels are asked again 30 s later, with the cache.
+//
+// Loading takes a quarter of an hour. --keep=DIR saves the day, and later runs with that flag begin with a copy of it.
 import { HOUR_MS, MINUTE_MS } from '../../src/core/base/text/units.ts';
 import { forEachConcurrently } from '../../src/streams/concurrency.ts';
 import { sleep } from './children.ts';

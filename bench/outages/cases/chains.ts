@@ -1,5 +1,8 @@
 // Chains of nginx, an application and MariaDB, each on another host. One link fails, and the message must name it. All chains share the three
 // hosts, and every application also holds a long poll, so there are many wrong causes to choose from.
+//
+// Five chains each get a locked table, a frozen server, a frozen application, or dropped packets. A message names a culprit if its
+// `waitsFor` ends there, or if it has no waits and is about the culprit's port.
 import type { Host, Outage } from '../case.ts';
 import { background, file, get, NO_ANSWER, signalUnit, startUnit } from '../scripts.ts';
 import { asAdmin, mariadb, mariadbServer } from './mariadb.ts';

@@ -140,9 +140,9 @@ test('the index leads to every page of the manual', () => {
 /** The bars of a table are no words. */
 const wordsOf = (page: string): number => readFileSync(page, 'utf8').match(/\S*\w\S*/g)?.length ?? 0;
 
-test('the benchmarks have at most 8,500 words', () => {
+test('the benchmarks have at most 6,000 words', () => {
   const words = wordsOf('docs/benchmarks.md');
-  assert.ok(words <= 8_500, `they have ${words} words; move details of a method to the head of its file in bench`);
+  assert.ok(words <= 6_000, `they have ${words} words; move details of a method to the head of its file in bench`);
 });
 
 test('each guide has under 1,000 words', () => {
