@@ -38,8 +38,15 @@ import { createQueryTurns } from './query-turns.ts';
 import type { Readings } from '../read/readings.ts';
 import { startRounds } from './rounds.ts';
 import { isRoutedAlike, type Router } from './routing-fields.ts';
-import type { WatchedAlert, WatchPorts } from './watched-alert.ts';
-import { isWaiting, notesOfEnd, phaseOfAlert, settleTimes, watchAlert } from './watched-alert.ts';
+import {
+  isWaiting,
+  notesOfEnd,
+  phaseOfAlert,
+  settleTimes,
+  watchAlert,
+  type WatchedAlert,
+  type WatchPorts,
+} from './watched-alert.ts';
 
 export interface EvaluatorPorts
   extends WatchPorts,

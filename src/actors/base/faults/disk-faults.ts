@@ -1,8 +1,7 @@
 // Injects faults into a disk, for scenarios. The same code runs over simulated and over real disks.
 import type { Millis } from '../../../core/base/ids.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
-import type { Disk, DiskFile, WrittenDurably } from '../stores/disk/disk.ts';
-import { writeThenSync } from '../stores/disk/disk.ts';
+import { type Disk, type DiskFile, writeThenSync, type WrittenDurably } from '../stores/disk/disk.ts';
 import type { ActiveFault } from './link-faults.ts';
 
 export type DiskFault =

@@ -3,8 +3,7 @@
 // ELK breaks cycles in surprising places, so backward arrows are reversed before the layout and restored afterwards. If no arrow connects
 // the children of a nested state with states outside it, they are laid out on their own, from top to bottom.
 import type { ElkExtendedEdge, ElkNode, LayoutOptions } from 'elkjs/lib/elk-api.js';
-import type { Arrow, Box, Chart } from './chart.ts';
-import { boxesIn } from './chart.ts';
+import { type Arrow, type Box, boxesIn, type Chart } from './chart.ts';
 import { arrowLines, LABEL_PX, LINE_PX, NAME_PX, nameLines, widest } from './chart-labels.ts';
 
 export interface Point {

@@ -6,8 +6,7 @@
 //      because then the others are wrong. A peer takes its welcome back by saying that this broker is not a member.
 //   2. Refusals that may be temporary count only after some time.
 //   3. A broker was removed, and stops, if more than half of the others keep saying that it is not a member.
-import { type ErrorCode, failedPrecondition } from '../../../core/base/errors.ts';
-import { VedetteError } from '../../../core/base/errors.ts';
+import { type ErrorCode, failedPrecondition, VedetteError } from '../../../core/base/errors.ts';
 import type { BrokerId, Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { type RefusalReason, TEMPORARY_CODES } from './handshake.ts';

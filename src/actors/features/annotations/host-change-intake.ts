@@ -7,8 +7,9 @@ import {
   changesOfHost,
   hostChangeKind,
   idEndOf,
+  type StoredChange,
+  type Verb,
 } from '../../../core/features/annotations/host-change.ts';
-import type { StoredChange, Verb } from '../../../core/features/annotations/host-change.ts';
 import type { Feature } from '../../../core/features/control/features.ts';
 import { VedetteError } from '../../../core/base/errors.ts';
 import { parseReportedHostId } from '../../../core/base/ids.ts';

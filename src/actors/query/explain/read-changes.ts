@@ -8,8 +8,9 @@ import {
   type ChartedChange,
   type ExplainRequest,
   type FoundChanges,
+  type Periods,
+  periodsOf,
 } from '../../../core/features/explain/change.ts';
-import { type Periods, periodsOf } from '../../../core/features/explain/change.ts';
 import { CommonLabels } from '../../../core/features/explain/common-labels.ts';
 import { HostSeries } from '../../../core/features/explain/host-series.ts';
 import type { Measured } from '../../../core/features/explain/points.ts';

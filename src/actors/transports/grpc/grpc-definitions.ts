@@ -2,8 +2,20 @@
 import type { VedetteError } from '../../../core/base/errors.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { bytes, type Entry, forEachMethod } from '../../base/api/grpc-method.ts';
-import type { FullRequest, FullResponse, MethodName, Request, Response } from '../../base/api/grpc-methods.ts';
-import { ADMIN, CALLS, HEALTH, METHODS, OTLP, RAFT, STREAMS } from '../../base/api/grpc-methods.ts';
+import {
+  ADMIN,
+  CALLS,
+  type FullRequest,
+  type FullResponse,
+  HEALTH,
+  type MethodName,
+  METHODS,
+  OTLP,
+  RAFT,
+  type Request,
+  type Response,
+  STREAMS,
+} from '../../base/api/grpc-methods.ts';
 import { refusalOf } from './grpc-sizes.ts';
 import { encodePeerFrame } from './raft-frame-encoder.ts';
 

@@ -20,8 +20,7 @@ import { CONTAINER_NAME, PROGRAM_CPU, PROGRAM_MEMORY, PROGRAM_NAME, UNIT_NAME } 
 import { serviceNamed } from '../../host/services/catalog.ts';
 import { familyOf } from '../../host/services/families.ts';
 import type { Alert } from '../alert-log.ts';
-import { type HostParts, isOfAnother, type ObjectLabels, objectLabels } from './alert-object.ts';
-import { serverOf, shortLabels } from './alert-object.ts';
+import { type HostParts, isOfAnother, type ObjectLabels, objectLabels, serverOf, shortLabels } from './alert-object.ts';
 import { metricsInQuery } from '../rules/parsed-query.ts';
 import type { Rule } from '../rules/rule.ts';
 import { watchesOffline } from '../send/stand-ins.ts';

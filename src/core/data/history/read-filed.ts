@@ -14,8 +14,18 @@ import type { Work } from '../../base/work.ts';
 import { type Detail, minuteOf, type Minutes, minutesAt, touches, withRanges } from './detail.ts';
 import type { FiledSamples, SampleSelection, SeriesChunks } from './found-series.ts';
 import { firstAtLeast } from './series-runs.ts';
-import { asRollups, expiredThrough, isIn, isLasting, isRolledUp, isRollups, type KeptRange } from './spans.ts';
-import { samplesIn, spansOf, without } from './spans.ts';
+import {
+  asRollups,
+  expiredThrough,
+  isIn,
+  isLasting,
+  isRolledUp,
+  isRollups,
+  type KeptRange,
+  samplesIn,
+  spansOf,
+  without,
+} from './spans.ts';
 import { ROLLUP_FIELDS, Summaries } from './summaries.ts';
 
 /** How one series is read. */

@@ -7,13 +7,13 @@
 //   1. Equal logs lead to equal states, byte for byte in a snapshot: there is no clock and no randomness.
 //   2. The configuration changes only if the request names its current version, so nobody overwrites an unseen change.
 import {
-  type AlertLog,
   alertFromProto,
+  type AlertLog,
   alertToProto,
   createAlertLog,
   deliveryFromProto,
+  explanationFromProto,
 } from '../../alerts/alert-log.ts';
-import { explanationFromProto } from '../../alerts/alert-log.ts';
 import { AgreedFeatures } from './agreed-features.ts';
 import { type AgreedMembers, createAgreedMembers } from './agreed-members.ts';
 import { assert } from '../../base/assert.ts';

@@ -8,8 +8,14 @@
 //   2. Ticks whose time is unknown count only as far as the host has used them since the last scan. So they make no spike.
 import type { Millis } from '../../base/ids.ts';
 import { Fork } from './forks.ts';
-import { type OwnerCgroup, parseOwnerCgroup, parseProcessStat, parseSharedPages } from './process-files.ts';
-import { type ProcessStat, programName } from './process-files.ts';
+import {
+  type OwnerCgroup,
+  parseOwnerCgroup,
+  parseProcessStat,
+  parseSharedPages,
+  type ProcessStat,
+  programName,
+} from './process-files.ts';
 
 export interface ProcessFiles {
   /** /proc/PID/stat as Latin-1; '' if the process has ended or is hidden. */

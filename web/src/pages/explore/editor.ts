@@ -5,8 +5,9 @@ import {
   closeBrackets,
   closeBracketsKeymap,
   closeCompletion,
+  type Completion,
+  moveCompletionSelection,
 } from '@codemirror/autocomplete';
-import { type Completion, moveCompletionSelection } from '@codemirror/autocomplete';
 import { history, historyKeymap, insertNewline, standardKeymap } from '@codemirror/commands';
 import { bracketMatching, ensureSyntaxTree, HighlightStyle, syntaxHighlighting } from '@codemirror/language';
 import { linter, type LintSource } from '@codemirror/lint';

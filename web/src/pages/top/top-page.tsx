@@ -21,8 +21,18 @@ import { useSeries } from '../../store/series-names.ts';
 import { serverNow } from '../../stream/connection.ts';
 import type { Page } from '../page.ts';
 import { hostName } from '../../store/host.ts';
-import { chosenCount, chosenWindow, CountChooser, ranksPrograms, SubjectChooser } from './top-controls.tsx';
-import { PastNotice, rankedHostPath, rankedTime, WindowChooser, WINDOWS } from './top-controls.tsx';
+import {
+  chosenCount,
+  chosenWindow,
+  CountChooser,
+  PastNotice,
+  rankedHostPath,
+  rankedTime,
+  ranksPrograms,
+  SubjectChooser,
+  WindowChooser,
+  WINDOWS,
+} from './top-controls.tsx';
 import { TopPrograms } from './top-programs.tsx';
 import { chosenLabels, LabelChooser, LabelNotice } from './top-labels.tsx';
 import { askTop, createTop, refreshMs, SPARK_SECONDS, type Terms } from './top-data.ts';

@@ -6,8 +6,10 @@ import {
   changeOfRun,
   parseDpkgStatus,
   parseRpmList,
+  RPM_FORMAT,
+  runsOf,
+  type Versions,
 } from '../../../../core/features/annotations/packages.ts';
-import { RPM_FORMAT, runsOf, type Versions } from '../../../../core/features/annotations/packages.ts';
 import type { Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
 import { namesIn, readText } from '../host/files.ts';

@@ -5,8 +5,15 @@ import { isGlob, parseSelector, splitSelectors } from '../../../data/model/names
 import { fromPromqlLabels } from '../../../data/prometheus/series.ts';
 import { OPERATORS } from '../../../data/promql/binary.ts';
 import type { RecordingRule } from '../recording-rule.ts';
-import type { Binary, Call, Expr, Matcher, Selector } from '../../../data/promql/syntax.ts';
-import { COMPARISONS, withoutParens } from '../../../data/promql/syntax.ts';
+import {
+  type Binary,
+  type Call,
+  COMPARISONS,
+  type Expr,
+  type Matcher,
+  type Selector,
+  withoutParens,
+} from '../../../data/promql/syntax.ts';
 import { isBuiltInMetric } from '../built-in.ts';
 import { levelOf } from '../../judge/level.ts';
 import { exactValue, exprOf } from '../parsed-query.ts';

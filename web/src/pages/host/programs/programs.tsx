@@ -14,8 +14,15 @@ import type { HostSource } from '../host-data.ts';
 import { queryWriter } from '../host-queries.ts';
 import { draftOf } from '../shown-host.ts';
 import { useStepped } from '../stepped.ts';
-import { askPrograms, NO_PROGRAMS, OTHER_KEY, type ProgramLine, programsIn } from './program-data.ts';
-import { type ProgramTable, stackOf } from './program-data.ts';
+import {
+  askPrograms,
+  NO_PROGRAMS,
+  OTHER_KEY,
+  type ProgramLine,
+  programsIn,
+  type ProgramTable,
+  stackOf,
+} from './program-data.ts';
 
 const coreScale: ValueScale = { format: cores, roundUp: decimal, least: 0.1 };
 
