@@ -7,7 +7,7 @@ import { decodeRecording } from '../actors/base/inspector/recording-file.ts';
 import { packageRoot } from '../actors/base/stores/package-root.ts';
 import { startHttpServer } from '../actors/transports/http/http-server.ts';
 import { openStaticFiles, type StaticFiles } from '../actors/transports/http/static-files.ts';
-import { describeFileError, invalidArgument, VedetteError } from '../core/base/errors.ts';
+import { describeFileError, invalidArgument, notFound } from '../core/base/errors.ts';
 import { parseAddress } from '../core/base/text/units.ts';
 import { checkExposure, insecureFlag } from './common/process/check-exposure.ts';
 import { checkFree } from './common/process/check-free.ts';
@@ -61,8 +61,7 @@ function recordingRoutes({ charts, ...recording }: Recording): Route[] {
     dashboardRoute('GET /api/v1/recording', () => recording),
     dashboardRoute('GET /api/v1/charts/{name}', async ({ params }) => {
       const chart = charts.find(({ machine }) => machine === params.name);
-      if (chart === undefined)
-        throw new VedetteError('NOT_FOUND', `the recording has no chart ${params.name}`, { field: 'name' });
+      if (chart === undefined) throw notFound('name', `the recording has no chart ${params.name}`);
       return { ...chart, svg: await drawInThread(chart) };
     }),
   ];

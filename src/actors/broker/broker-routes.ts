@@ -1,5 +1,5 @@
 // The HTTP API of a broker.
-import { VedetteError } from '../../core/base/errors.ts';
+import { notFound } from '../../core/base/errors.ts';
 import { parseHostName } from '../../core/base/ids.ts';
 import { recordingRuleKind } from '../../core/alerts/rules/recording-rule.ts';
 import type { Inspector } from '../../streams/charts/inspector.ts';
@@ -41,8 +41,7 @@ export function brokerRoutes(broker: Broker, clock: Clock, inspector: Inspector,
     route('GET /api/v1/cluster/nodes', () => ({ nodes: broker.view.nodes() })),
     route('GET /api/v1/cluster/nodes/{id}', ({ params: { id } }) => {
       const node = broker.view.node(id);
-      if (node === undefined)
-        throw new VedetteError('NOT_FOUND', `no broker ${JSON.stringify(id)} in this cluster`, { field: 'id' });
+      if (node === undefined) throw notFound('id', `no broker ${JSON.stringify(id)} in this cluster`);
       return node;
     }),
     route('GET /api/v1/cluster/links', () => ({ links: broker.view.links() })),

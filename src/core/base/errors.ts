@@ -62,6 +62,10 @@ export function failedPrecondition(field: string, message: string): VedetteError
   return new VedetteError('FAILED_PRECONDITION', message, { field });
 }
 
+export function notFound(field: string, message: string): VedetteError {
+  return new VedetteError('NOT_FOUND', message, { field });
+}
+
 /** The code of an error of Node.js, such as `ENOENT`; '' if it has none. */
 export const systemCode = (error: unknown): string => (error as { code?: string } | null | undefined)?.code ?? '';
 

@@ -16,7 +16,7 @@ import { metricsInQuery } from '../../../core/alerts/rules/parsed-query.ts';
 import { ruleJson } from '../../../core/alerts/rules/rule.ts';
 import { adviceOf } from '../../../core/alerts/rules/text.ts';
 import { remembered } from '../../../core/base/cached.ts';
-import { failedPrecondition, VedetteError } from '../../../core/base/errors.ts';
+import { failedPrecondition, notFound } from '../../../core/base/errors.ts';
 import type { vedette } from '../../../core/data/proto/proto.ts';
 import { forEachConcurrently } from '../../../streams/concurrency.ts';
 import type { AlertJson, Alerts } from '../alerts.ts';
@@ -74,7 +74,7 @@ export function findAlert({ alerts }: Pick<Dispatch, 'alerts'>, id: string): Agr
   const alert = activeAlert(alerts, id) ?? alerts.past.findLast((each) => alertId(each) === id);
   if (alert !== undefined) return alert;
   const message = `there is no alert ${JSON.stringify(id)}; "vedette alerts list" shows the ids`;
-  throw new VedetteError('NOT_FOUND', message, { field: 'id' });
+  throw notFound('id', message);
 }
 
 /** @throws VedetteError NOT_FOUND, or FAILED_PRECONDITION if the alert has ended or has not fired. */

@@ -3,7 +3,7 @@
 //
 //   page ─▶ dashboard ─┬─▶ brokers ─▶ agents
 //                      └─▶ vedette up
-import { hasCode, invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { hasCode, invalidArgument, notFound, VedetteError } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
 import type { Inspector, MachineFilter } from '../../../streams/charts/inspector.ts';
@@ -30,15 +30,9 @@ export type TransitionList = Json<'TransitionList'>;
 export type SeenMessages = Json<'SeenMessages'>;
 
 const unknownMachine = (id: string): VedetteError =>
-  new VedetteError(
-    'NOT_FOUND',
-    `no running statechart ${JSON.stringify(id)}; "vedette machines" and GET /api/v1/machines list them`,
-    {
-      field: 'id',
-    },
-  );
+  notFound('id', `no running statechart ${JSON.stringify(id)}; "vedette machines" and GET /api/v1/machines list them`);
 const unknownChart = (name: string): VedetteError =>
-  new VedetteError('NOT_FOUND', `no running statechart has the name ${JSON.stringify(name)}`, { field: 'name' });
+  notFound('name', `no running statechart has the name ${JSON.stringify(name)}`);
 
 export function answerMachines(inspector: Inspector, clock: Clock, question: MachineQuestion): unknown {
   switch (question.about) {

@@ -6,7 +6,7 @@
 //   3. The code of a link is no token: no gate knows its hash.
 import type { StoredKind } from '../../../core/features/control/document-kind.ts';
 import { loginRoom } from '../../../core/features/control/documents.ts';
-import { hasCode, invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { hasCode, invalidArgument, notFound } from '../../../core/base/errors.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { type Person, type PersonRole, TOKEN_NAME_LENGTH_MAX } from '../../base/api/caller.ts';
@@ -106,9 +106,7 @@ export function createLogins({ store, caughtUp, clock, newSecret, recordLogin }:
     },
     async redeem(code) {
       await caughtUp();
-      const gone = new VedetteError('NOT_FOUND', 'this link is wrong, used or expired; ask an admin for a new one', {
-        field: 'code',
-      });
+      const gone = notFound('code', 'this link is wrong, used or expired; ask an admin for a new one');
       for (const [slot, stored] of store.all()) {
         if (stored.givesMs === undefined || findToken({ all: [stored] }, code) === null) continue;
         if (hasExpired(stored, clock.now())) break;

@@ -4,7 +4,14 @@
 //   admin service ─▶ control proposer ─▶ leader calls ─▶ rpc ─▶ the leader's broker
 import type { AgreedBroker } from '../../../core/features/control/agreed-members.ts';
 import { didYouMean } from '../../../core/base/text/did-you-mean.ts';
-import { type ErrorCode, failedPrecondition, invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import {
+  type ErrorCode,
+  failedPrecondition,
+  invalidArgument,
+  notFound,
+  unavailable,
+  VedetteError,
+} from '../../../core/base/errors.ts';
 import {
   type BrokerId,
   type GroupId,
@@ -95,7 +102,7 @@ export function createAdminService(ports: AdminServicePorts): AdminService & Con
     await new Promise<void>((resolve, reject) => {
       const timeout = clock.after(Math.max(1, deadline - clock.monotonic()), () => {
         subscription.unsubscribe();
-        reject(new VedetteError('UNAVAILABLE', 'this broker is behind the control group', { retryAfterMs: 200 }));
+        reject(unavailable('this broker is behind the control group', 200));
       });
       const subscription = consume(control.applied, {
         next(applied) {
@@ -233,9 +240,7 @@ function parseMember(name: string, brokers: ReadonlyMap<BrokerId, unknown>, fiel
   const found = ids.find((id) => id === name);
   if (found !== undefined) return found;
   if (name === '') throw invalidArgument(field, `${field} is missing`);
-  throw new VedetteError('NOT_FOUND', `there is no broker ${JSON.stringify(name)}${didYouMean(name, ids)}`, {
-    field,
-  });
+  throw notFound(field, `there is no broker ${JSON.stringify(name)}${didYouMean(name, ids)}`);
 }
 
 /**

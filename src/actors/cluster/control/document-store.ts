@@ -5,7 +5,7 @@ import type { ControlChange, ControlState } from '../../../core/features/control
 import { type DocumentKind, parseDocument, type StoredKind } from '../../../core/features/control/document-kind.ts';
 import { type Document, roomOf } from '../../../core/features/control/documents.ts';
 import { type Feature, needsFormat } from '../../../core/features/control/features.ts';
-import { VedetteError } from '../../../core/base/errors.ts';
+import { notFound, VedetteError } from '../../../core/base/errors.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { isObject } from '../../../core/base/is-object.ts';
 import { limits } from '../../../core/base/limits.ts';
@@ -138,9 +138,7 @@ function bodyOf<Value>(kind: StoredKind<Value>, value: Value, { state }: Documen
 }
 
 export const missingDocument = (kind: StoredKind<unknown>, name: string, advice = ''): VedetteError =>
-  new VedetteError('NOT_FOUND', `there is no ${kind.name} ${JSON.stringify(name)}${advice}`, {
-    field: kind.key ?? 'name',
-  });
+  notFound(kind.key ?? 'name', `there is no ${kind.name} ${JSON.stringify(name)}${advice}`);
 
 export function completenessOf(
   { caughtUp, clock }: Pick<DocumentPorts, 'caughtUp' | 'clock'>,

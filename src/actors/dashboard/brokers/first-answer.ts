@@ -1,6 +1,6 @@
 // Sends a request to several candidates in turn, until one responds. The next one is tried when one fails or is slow (a hedged request). The
 // first response counts, so a candidate that hangs costs only a moment. The other requests are then cancelled.
-import { describeError, hasCode, VedetteError } from '../../../core/base/errors.ts';
+import { describeError, hasCode, unavailable } from '../../../core/base/errors.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import type { Clock, Timer } from '../../../streams/time/clock.ts';
 import { callerLeft, whenAborted } from '../../../streams/run-work.ts';
@@ -92,7 +92,7 @@ export function firstAnswer<Candidate, Answer>(
     }
 
     function failWith(causes: string): void {
-      end(() => reject(new VedetteError('UNAVAILABLE', `${failureMessage} (${causes})`, { retryAfterMs: 500 })));
+      end(() => reject(unavailable(`${failureMessage} (${causes})`, 500)));
     }
 
     stopListening = whenAborted(signal, (reason) => end(() => reject(reason)));

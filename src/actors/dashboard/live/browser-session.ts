@@ -1,6 +1,6 @@
 // The WebSocket of one browser, with its subscriptions by id. The response to an invalid message is an error. After too many in a row, the
 // connection is closed.
-import { describeError, invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { describeError, invalidArgument, notFound, VedetteError } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
 import type { Inspector } from '../../../streams/charts/inspector.ts';
@@ -92,7 +92,7 @@ export function serveBrowser(ports: BrowserPorts): BrowserSession {
   function findSubscription(id: string): ViewerSubscription {
     const subscription = subscriptions.get(id);
     if (subscription === undefined) {
-      throw new VedetteError('NOT_FOUND', `no subscription ${JSON.stringify(id)} on this connection`, { field: 'id' });
+      throw notFound('id', `no subscription ${JSON.stringify(id)} on this connection`);
     }
     return subscription;
   }

@@ -9,7 +9,7 @@ import { failureText, type JobFailure } from '../../../core/features/checks/job-
 import { durationOf, withRun } from '../../../core/features/checks/job-runs.ts';
 import { checkKind, type Ping, pingKind, type StoredCheck } from '../../../core/features/checks/stored-check.ts';
 import type { StoredKind } from '../../../core/features/control/document-kind.ts';
-import { failedPrecondition, invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { failedPrecondition, invalidArgument, notFound, VedetteError } from '../../../core/base/errors.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { isObject } from '../../../core/base/is-object.ts';
 import { limits } from '../../../core/base/limits.ts';
@@ -80,9 +80,7 @@ export function createJobs(ports: JobsPorts, checks: () => ReadonlyMap<string, S
   function checkSecret(name: string, secret: string): void {
     const [given, right] = [Buffer.from(secret), Buffer.from(secretOf(name) ?? '')];
     if (right.length > 0 && given.length === right.length && timingSafeEqual(given, right)) return;
-    throw new VedetteError('NOT_FOUND', 'no scheduled job has this URL; it may have been replaced', {
-      field: 'secret',
-    });
+    throw notFound('secret', 'no scheduled job has this URL; it may have been replaced');
   }
 
   function jobNamed(name: string): readonly [StoredCheck, JobCheck] {

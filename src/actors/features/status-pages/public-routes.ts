@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import { cached } from '../../../core/base/cached.ts';
-import { VedetteError } from '../../../core/base/errors.ts';
+import { unavailable, VedetteError } from '../../../core/base/errors.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { statusPageKind } from '../../../core/features/status-pages/status-page.ts';
@@ -43,8 +43,7 @@ export function createPublicPages(ports: StatusPorts): PublicPages {
       const copy = await cache.visit(name);
       const { statesMs } = limits.statusPages.busy;
       // The cause would name brokers.
-      if (copy === null)
-        throw new VedetteError('UNAVAILABLE', 'the status is not available now', { retryAfterMs: statesMs });
+      if (copy === null) throw unavailable('the status is not available now', statesMs);
       const page = copy.pages.get(name);
       if (page === undefined) throw new VedetteError('NOT_FOUND', 'there is no such status page');
       const [now, answers] = [ports.clock.now(), cached(drawn, copy, () => new Map())];

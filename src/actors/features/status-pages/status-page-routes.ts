@@ -1,5 +1,5 @@
 // Status pages and their notes in a broker. The list has all that a dashboard needs to publish them, except the history.
-import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { invalidArgument, notFound, VedetteError } from '../../../core/base/errors.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import {
@@ -85,7 +85,7 @@ export function statusPageRoutes(ports: DocumentPorts, checks: Pick<Checks, 'nam
     function take(id: string): readonly [note: Note, others: readonly Note[]] {
       const note = all.find((each) => each.id === id);
       if (note !== undefined) return [note, all.filter((each) => each !== note)];
-      throw new VedetteError('NOT_FOUND', `the status page ${name} has no note ${JSON.stringify(id)}`, { field: 'id' });
+      throw notFound('id', `the status page ${name} has no note ${JSON.stringify(id)}`);
     }
     async function save(next: readonly Note[], verb: string, note: Note) {
       await notes.write(name, next, version);

@@ -1,7 +1,7 @@
 // Keeps the reports of dashboards and backups, and finds out whether all brokers were down.
 
 import type { ControlState } from '../../../core/features/control/control-state.ts';
-import { VedetteError } from '../../../core/base/errors.ts';
+import { notFound } from '../../../core/base/errors.ts';
 import type { BrokerId, Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import {
@@ -84,8 +84,7 @@ export function createUpkeep(ports: UpkeepPorts): Upkeep {
     },
     async reportBackup(broker, report) {
       await caughtUp();
-      if (!isMember(broker))
-        throw new VedetteError('NOT_FOUND', `no broker ${JSON.stringify(broker)} in this cluster`, { field: 'id' });
+      if (!isMember(broker)) throw notFound('id', `no broker ${JSON.stringify(broker)} in this cluster`);
       await backups.write(broker, afterReport(backups.all().get(broker), report, clock.now()));
     },
     async forgetBackup(broker) {

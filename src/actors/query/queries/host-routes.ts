@@ -1,6 +1,6 @@
 // GET /api/v1/hosts. docs/protocol.md describes the responses.
 import { remembered } from '../../../core/base/cached.ts';
-import { VedetteError } from '../../../core/base/errors.ts';
+import { notFound, unavailable } from '../../../core/base/errors.ts';
 import { parseHostId } from '../../../core/base/ids.ts';
 import type { Route } from '../../base/api/http-route.ts';
 import { createListChanges } from '../../base/api/list-changes.ts';
@@ -21,8 +21,8 @@ export function hostRoutes(pool: QueryPool): Route[] {
     const { hosts, complete, reason } = await listHosts([parseHostId(id, 'id')]);
     const [host] = hosts;
     if (host !== undefined) return host;
-    if (!complete) throw new VedetteError('UNAVAILABLE', reason, { retryAfterMs: 500 });
-    throw new VedetteError('NOT_FOUND', `there is no host ${JSON.stringify(id)}`, { field: 'id' });
+    if (!complete) throw unavailable(reason, 500);
+    throw notFound('id', `there is no host ${JSON.stringify(id)}`);
   }
 
   return [

@@ -1,6 +1,6 @@
 // The rows of one host in a range of time, page by page. If the labels of its series do not fit into one page, all pages of the first group of
 // series come first, then those of the second, and so on (reader/series-groups.ts).
-import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { invalidArgument, notFound } from '../../../core/base/errors.ts';
 import { type HostId, type Millis, parseHostId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { matchSeries } from '../../../core/data/model/names.ts';
@@ -106,7 +106,7 @@ export async function readPage(
 ): Promise<vedette.v1.IMetricsResponse> {
   const { host, metrics, maxRows, ownRows } = query;
   if (reader.newest(shard, host) === undefined && !shard.hosts.has(host) && !(await reader.isInFiles(shard, host)))
-    throw new VedetteError('NOT_FOUND', `there is no host ${JSON.stringify(host)}`, { field: 'host_id' });
+    throw notFound('host_id', `there is no host ${JSON.stringify(host)}`);
   const newest = query.range === null ? await reader.newestRow(shard, host, metrics, pace) : undefined;
   const range = query.range ?? (newest === undefined ? null : { startMs: newest, endMs: newest });
   if (range === null || range.startMs > range.endMs) return answer(query, NO_ROWS, null);
