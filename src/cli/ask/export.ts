@@ -18,10 +18,11 @@ import { hasCode, invalidArgument } from '../../core/base/errors.ts';
 import { covers, type HistoryFile } from '../../core/data/history/files.ts';
 import type { Command, Values } from '../common/flags.ts';
 import { findBroker, historyDataFlag, NO_FILES, temporaryDirectory } from '../common/local-history.ts';
-import { jsonLine, printable } from '../common/print/printable.ts';
+import { printable } from '../common/print/printable.ts';
 import { hint } from '../common/process/process.ts';
 import { openProgress } from '../common/print/progress.ts';
 import { SUMMARIES } from '../summaries.ts';
+import { printAnswer } from '../common/print/output.ts';
 
 export const exportCommand: Command = {
   name: 'export',
@@ -66,7 +67,7 @@ async function runExport(values: Values): Promise<number> {
   for (const path of damaged) hint(`${path} is damaged or lost, so rows of its time were not exported`);
   if (written + skipped + damaged.length === 0) hint(NO_FILES);
   const text = `wrote ${written} ${written === 1 ? 'file' : 'files'} to ${printable(target)}, and skipped ${skipped} that it had\n`;
-  process.stdout.write(values.switch('json') ? jsonLine({ directory: target, ...report }) : text);
+  printAnswer(values, { directory: target, ...report }, text);
   return damaged.length === 0 ? 0 : 1;
 }
 

@@ -10,9 +10,10 @@ import { askCluster, brokersFlag } from '../common/ask-cluster.ts';
 import { adminClientOf, credentialFlags } from '../common/connect.ts';
 import { type Command, JSON_FLAG, type Values } from '../common/flags.ts';
 import { paintFor } from '../common/print/paint.ts';
-import { jsonLine, printable } from '../common/print/printable.ts';
+import { printable } from '../common/print/printable.ts';
 import { cell, table } from '../common/print/table.ts';
 import { SUMMARIES } from '../summaries.ts';
+import { printAnswer } from '../common/print/output.ts';
 
 export const hostsCommand: Command = {
   name: 'hosts',
@@ -50,8 +51,7 @@ async function deleteHost(values: Values, hostId: string): Promise<number> {
 
 async function listHosts(values: Values): Promise<number> {
   const answer = await askCluster(values, (ask) => ask('GET /api/v1/hosts'));
-  if (values.switch('json')) process.stdout.write(jsonLine(answer));
-  else process.stdout.write(textOf(answer, Date.now()));
+  printAnswer(values, answer, () => textOf(answer, Date.now()));
   return 0;
 }
 

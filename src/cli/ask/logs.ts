@@ -14,6 +14,7 @@ import { jsonLine } from '../common/print/printable.ts';
 import { hint, hintWarnings } from '../common/process/process.ts';
 import { localTime, periodOf, sinceFlag, untilFlag } from '../common/time-range.ts';
 import { SUMMARIES } from '../summaries.ts';
+import { printAnswer } from '../common/print/output.ts';
 
 type Answer = Json<'LogLines'>;
 type Search = (more: Readonly<Record<string, string>>) => Promise<Answer>;
@@ -64,7 +65,7 @@ async function runLogs(values: Values): Promise<number> {
   const search: Search = (more) => ask('GET /api/v1/logs', { query: { ...query, ...more } });
   if (values.switch('follow')) return follow(search, values.switch('json') ? (line) => jsonLine(line) : lineText);
   const answer = await search({});
-  process.stdout.write(values.switch('json') ? jsonLine(answer) : answer.lines.map(lineText).join(''));
+  printAnswer(values, answer, () => answer.lines.map(lineText).join(''));
   if (answer.lines.length === 0 && answer.complete && !values.switch('json')) hint(`No line matches in ${period}.`);
   if (answer.hasMore)
     hint(`warning: earlier lines match, too. These are the newest ${answer.lines.length}; use --limit or --until`);

@@ -8,10 +8,11 @@ import type { Labels } from '../../core/data/model/labels.ts';
 import type { Ask } from '../common/ask-cluster.ts';
 import type { Values } from '../common/flags.ts';
 import { type Paint, paintFor, widthOf } from '../common/print/paint.ts';
-import { jsonLine, printable } from '../common/print/printable.ts';
+import { printable } from '../common/print/printable.ts';
 import { cell, table } from '../common/print/table.ts';
 import { localTime, type Period } from '../common/time-range.ts';
 import { querySeries } from './query-screen.ts';
+import { printAnswer } from '../common/print/output.ts';
 
 type Result = Json<'PrometheusResult'>;
 
@@ -62,11 +63,7 @@ export function printPromql(values: Values, answer: PromqlAnswer): number {
       '--fn is not for PromQL: write the function in the query, such as max_over_time(…[5m])',
     );
   const { stdout } = process;
-  stdout.write(
-    values.switch('json')
-      ? jsonLine(answer.result)
-      : `${promqlLines(answer, widthOf(stdout), paintFor(stdout)).join('\n')}\n`,
-  );
+  printAnswer(values, answer.result, () => `${promqlLines(answer, widthOf(stdout), paintFor(stdout)).join('\n')}\n`);
   return 0;
 }
 

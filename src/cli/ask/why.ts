@@ -10,10 +10,11 @@ import { credentialFlags } from '../common/connect.ts';
 import { shorten, sparkline } from '../common/print/figures-text.ts';
 import { type Command, JSON_FLAG, type Values } from '../common/flags.ts';
 import { type Paint, paintFor, widthOf } from '../common/print/paint.ts';
-import { jsonLine, printable } from '../common/print/printable.ts';
+import { printable } from '../common/print/printable.ts';
 import { type Period, periodOf, sinceFlag, untilFlag } from '../common/time-range.ts';
 import { withNearestHost } from '../common/nearest-host.ts';
 import { SUMMARIES } from '../summaries.ts';
+import { printAnswer } from '../common/print/output.ts';
 
 export const whyCommand: Command = {
   name: 'why',
@@ -58,11 +59,7 @@ async function runWhy(values: Values): Promise<number> {
     const isGone = untilMs === null && found.state === 'offline';
     const period = isGone ? `the ${since} before it went offline` : text;
     const view = { host, period, metric, isOver: isGone || untilMs !== null };
-    stdout.write(
-      values.switch('json')
-        ? jsonLine(answer)
-        : `${whyLines(view, answer, widthOf(stdout), paintFor(stdout)).join('\n')}\n`,
-    );
+    printAnswer(values, answer, () => `${whyLines(view, answer, widthOf(stdout), paintFor(stdout)).join('\n')}\n`);
     return 0;
   });
 }

@@ -6,7 +6,7 @@ import { brokersFlag } from '../common/ask-cluster.ts';
 import { adminCredentialsOf, credentialFlags } from '../common/connect.ts';
 import type { Command, Values } from '../common/flags.ts';
 import { paintFor } from '../common/print/paint.ts';
-import { jsonLine, printableLines } from '../common/print/printable.ts';
+import { printableLines } from '../common/print/printable.ts';
 import { installedRoles, installedSettings, type Settings } from '../install/installed.ts';
 import { fetchCoverage } from '../manage/services/fetch-coverage.ts';
 import { checkBrokers } from './check-brokers.ts';
@@ -14,6 +14,7 @@ import { checkCertificates, checkDisk, checkFileLimit, checkService, checkTimeSy
 import { checkCoverage, checkLogCounts, checkOwnServices } from './check-services.ts';
 import { checkHeartbeat, checkUpkeep } from './check-upkeep.ts';
 import { SUMMARIES } from '../summaries.ts';
+import { printAnswer } from '../common/print/output.ts';
 
 export interface Finding {
   readonly about: string;
@@ -71,8 +72,7 @@ async function runDoctor(values: Values): Promise<number> {
   ]);
   findings.push(...asked.flat());
   if (isOnlyAgent) findings.push(...installed.flatMap(checkOwnServices));
-  if (values.switch('json')) process.stdout.write(jsonLine({ findings }));
-  else process.stdout.write(findings.map(textOf).join(''));
+  printAnswer(values, { findings }, () => findings.map(textOf).join(''));
   return findings.some(({ state }) => state === 'bad') ? 1 : 0;
 }
 

@@ -4,7 +4,7 @@ import { checkName } from '../../core/alerts/rules/rule.ts';
 import { invalidArgument, VedetteError } from '../../core/base/errors.ts';
 import { statusPageKind } from '../../core/features/status-pages/status-page.ts';
 import { shortList } from '../../core/base/text/units.ts';
-import { print, timeText } from '../common/print/output.ts';
+import { print, printAnswer, timeText } from '../common/print/output.ts';
 import { brokersFlag } from '../common/ask-cluster.ts';
 import { runAction } from '../common/actions.ts';
 import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
@@ -12,7 +12,7 @@ import { credentialFlags } from '../common/connect.ts';
 import { documentActions } from '../common/document-actions.ts';
 import { type Command, JSON_FLAG, type Values } from '../common/flags.ts';
 import { type EntryFormat, formatOf } from '../common/files/named-entries.ts';
-import { jsonLine, printable } from '../common/print/printable.ts';
+import { printable } from '../common/print/printable.ts';
 import { warnAbout } from '../common/print/print-documents.ts';
 import { cell, table } from '../common/print/table.ts';
 import { parseTime } from '../common/time-range.ts';
@@ -30,7 +30,7 @@ const format: EntryFormat = {
 const usage = (words: string) => invalidArgument('words', `write vedette status-pages ${words}`);
 
 function done(values: Values, answer: object, line: string): number {
-  print(values.switch('json') ? jsonLine(answer) : `${printable(line)}\n`);
+  printAnswer(values, answer, `${printable(line)}\n`);
   return 0;
 }
 

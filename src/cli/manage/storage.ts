@@ -20,11 +20,11 @@ import { adminClientOf, adminCredentialsOf, credentialFlags } from '../common/co
 import type { Command, Values } from '../common/flags.ts';
 import { patientPool, showWaitsWith } from '../common/patience.ts';
 import { openProgress } from '../common/print/progress.ts';
-import { jsonLine } from '../common/print/printable.ts';
 import { randomName } from '../common/process/process.ts';
 import { redisOf } from '../run/broker/redis.ts';
 import { cell, table } from '../common/print/table.ts';
 import { SUMMARIES } from '../summaries.ts';
+import { printAnswer } from '../common/print/output.ts';
 
 const ACTIONS = ['verify', 'repair'];
 
@@ -126,7 +126,7 @@ async function runStorage(values: Values): Promise<number> {
     });
     progress.end();
     const report: Report = { storage: storageName(storage), hosts: hosts.length, ...findings };
-    process.stdout.write(values.switch('json') ? jsonLine(report) : textOf(report));
+    printAnswer(values, report, () => textOf(report));
     return report.differences.length + report.unread.length === 0 ? 0 : 1;
   } finally {
     progress.end();

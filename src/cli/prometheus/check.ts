@@ -3,10 +3,10 @@ import { describeError, invalidArgument } from '../../core/base/errors.ts';
 import { findingText } from '../../core/host/scrape-targets/config-fields.ts';
 import { countText, durationText, shortList } from '../../core/base/text/units.ts';
 import type { Command, Values } from '../common/flags.ts';
-import { jsonLine } from '../common/print/printable.ts';
 import { configFileOf, prometheusVersionFlag } from '../run/agent/scrape-config.ts';
 import { cell, table } from '../common/print/table.ts';
 import { examine, type Examined, type JobReport, type Remark } from './examine.ts';
+import { printAnswer } from '../common/print/output.ts';
 
 export const checkCommand: Command = {
   name: 'prometheus check',
@@ -91,10 +91,10 @@ async function runCheck(values: Values): Promise<number> {
     ...section('To switch Alertmanager off, as in docs/from-alertmanager.md:', withoutAlertmanager),
     [`${verdict}\n`, ...section(override ? 'No mount has these files:' : UNREAD, unread)].join(''),
   ];
-  process.stdout.write(
-    values.switch('json')
-      ? jsonLine({ ok, jobs, errors, unsupported, notes, ruleFiles, unread, commands, withoutAlertmanager, override })
-      : text.join('\n'),
+  printAnswer(
+    values,
+    { ok, jobs, errors, unsupported, notes, ruleFiles, unread, commands, withoutAlertmanager, override },
+    () => text.join('\n'),
   );
   return ok ? 0 : 1;
 }

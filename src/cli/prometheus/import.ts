@@ -9,7 +9,6 @@ import { ageText, MINUTE_MS, shortList } from '../../core/base/text/units.ts';
 import { findBrokers } from '../common/ask-brokers.ts';
 import { adminClientOf } from '../common/connect.ts';
 import type { Command, Values } from '../common/flags.ts';
-import { jsonLine } from '../common/print/printable.ts';
 import { hint } from '../common/process/process.ts';
 import { copySlice, exitCodeOf, NATIVE_HISTOGRAMS, passesWithout, type SliceCopy, type Tally } from './copy-slice.ts';
 import { checkCluster, type Range } from './import-checks.ts';
@@ -25,6 +24,7 @@ import {
   systemFlags,
   vedetteApi,
 } from './systems.ts';
+import { printAnswer } from '../common/print/output.ts';
 
 export const importCommand: Command = {
   name: 'prometheus import',
@@ -44,7 +44,7 @@ export const importCommand: Command = {
     const client = adminClientOf(values);
     try {
       const result = await runImport(values, client);
-      process.stdout.write(values.switch('json') ? jsonLine(result) : resultText(result));
+      printAnswer(values, result, () => resultText(result));
       const reasons = result.leftOut.map(({ reason }) => reason);
       const skipsHistograms = values.switch('skip-native-histograms');
       if (reasons.includes(NATIVE_HISTOGRAMS) && !skipsHistograms)

@@ -6,10 +6,11 @@ import { countText, shortList } from '../../core/base/text/units.ts';
 import { brokersFlag } from '../common/ask-cluster.ts';
 import { adminClientOf, credentialFlags } from '../common/connect.ts';
 import type { Command } from '../common/flags.ts';
-import { jsonLine, printable } from '../common/print/printable.ts';
+import { printable } from '../common/print/printable.ts';
 import { hint } from '../common/process/process.ts';
 import { mendCounters, type Suspects } from './mend-counters.ts';
 import { openImport, PROGRESS_MS, vedetteApi } from './systems.ts';
+import { printAnswer } from '../common/print/output.ts';
 
 export const mendCommand: Command = {
   name: 'prometheus mend',
@@ -28,7 +29,7 @@ export const mendCommand: Command = {
         ? 'They have no false peak.'
         : `Corrected ${result.samples.toLocaleString('en-US')} samples of ${printable(shortList(result.mended, 10))}.`;
     const text = `Checked the counters of ${countText(result.hosts, 'host')}. ${outcome}\n`;
-    process.stdout.write(values.switch('json') ? jsonLine(result) : text);
+    printAnswer(values, result, text);
     return 0;
   },
 };

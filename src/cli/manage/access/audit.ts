@@ -3,10 +3,10 @@ import { findBrokers } from '../../common/ask-brokers.ts';
 import { brokersFlag } from '../../common/ask-cluster.ts';
 import { credentialFlags } from '../../common/connect.ts';
 import { type Command, JSON_FLAG } from '../../common/flags.ts';
-import { jsonLine } from '../../common/print/printable.ts';
 import { hint } from '../../common/process/process.ts';
 import { cell, table } from '../../common/print/table.ts';
 import { SUMMARIES } from '../../summaries.ts';
+import { printAnswer } from '../../common/print/output.ts';
 
 export const auditCommand: Command = {
   name: 'audit',
@@ -25,7 +25,7 @@ export const auditCommand: Command = {
       cell(what),
     ]);
     const text = rows.length === 0 ? 'There are no changes yet.\n' : table(['when', 'who', 'what'], rows);
-    process.stdout.write(values.switch('json') ? jsonLine(answer) : text);
+    printAnswer(values, answer, text);
     if (answer.complete === false) hint(`warning: ${answer.incompleteReason}`);
     return 0;
   },

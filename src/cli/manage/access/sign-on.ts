@@ -8,10 +8,11 @@ import { runAction } from '../../common/actions.ts';
 import { findBrokers } from '../../common/ask-brokers.ts';
 import { credentialFlags } from '../../common/connect.ts';
 import { type Command, type Flags, JSON_FLAG, type Values } from '../../common/flags.ts';
-import { jsonLine, printable } from '../../common/print/printable.ts';
+import { printable } from '../../common/print/printable.ts';
 import { hint, hintWarnings } from '../../common/process/process.ts';
 import { readTextFile } from '../../common/files/read-file.ts';
 import { SUMMARIES } from '../../summaries.ts';
+import { printAnswer } from '../../common/print/output.ts';
 
 type Way = 'provider' | 'proxy';
 type Settings = Json<'Provider' | 'ProxyLogin'>;
@@ -69,7 +70,7 @@ function textOf(way: Way, settings: Settings | null): string {
 }
 
 function print(values: Values, answer: object, text: string): number {
-  process.stdout.write(values.switch('json') ? jsonLine(answer) : text);
+  printAnswer(values, answer, text);
   return 0;
 }
 

@@ -6,12 +6,12 @@ import { type AskBrokers, findBrokers } from '../../common/ask-brokers.ts';
 import { brokersFlag } from '../../common/ask-cluster.ts';
 import { credentialFlags } from '../../common/connect.ts';
 import { type Command, JSON_FLAG, type Values } from '../../common/flags.ts';
-import { jsonLine } from '../../common/print/printable.ts';
 import { hostLabels } from '../../run/agent/host-labels.ts';
 import { hint } from '../../common/process/process.ts';
 import { cell, table } from '../../common/print/table.ts';
 import type { Json } from '../../../actors/base/api/table/json.ts';
 import { SUMMARIES } from '../../summaries.ts';
+import { printAnswer } from '../../common/print/output.ts';
 
 type Action = (ask: AskBrokers, values: Values, id: string | undefined) => Promise<object>;
 
@@ -56,7 +56,7 @@ export const tokensCommand: Command = {
     // To create the first token, the caller identifies itself with a broker's certificate and key.
     const ask = await findBrokers(values);
     const answer = await action(ask, values, id);
-    process.stdout.write(values.switch('json') ? jsonLine(answer) : textOf(answer));
+    printAnswer(values, answer, () => textOf(answer));
     return 0;
   },
 };

@@ -2,8 +2,8 @@
 import { hasCode, invalidArgument, VedetteError } from '../../../core/base/errors.ts';
 import { findBrokers } from '../../common/ask-brokers.ts';
 import type { Values } from '../../common/flags.ts';
-import { print, timeText } from '../../common/print/output.ts';
-import { jsonLine, printable } from '../../common/print/printable.ts';
+import { printAnswer, timeText } from '../../common/print/output.ts';
+import { printable } from '../../common/print/printable.ts';
 import { cell, table } from '../../common/print/table.ts';
 import { hint } from '../../common/process/process.ts';
 import { findAlerts, userName } from './active.ts';
@@ -12,7 +12,7 @@ export async function accept(values: Values, words: readonly string[]): Promise<
   const { ask, ids } = await findAlerts('accept', values, words, { orPast: true });
   for (const id of ids) {
     const answer = await ask('POST /api/v1/alerts/accept', { body: { id, by: userName() } });
-    print(values.switch('json') ? jsonLine(answer) : `${printable(`accepted as normal: ${answer.what}`)}\n`);
+    printAnswer(values, answer, `${printable(`accepted as normal: ${answer.what}`)}\n`);
     hint(`anything else, and anything much worse, is still told. To undo this: vedette alerts unaccept ${answer.id}`);
   }
   return 0;
@@ -25,9 +25,9 @@ export async function accepted(values: Values): Promise<number> {
   const rows = answer.accepted.map(({ id, rule, what, by, atMs }) =>
     [id, rule, what, by, timeText(atMs)].map((text) => cell(text)),
   );
-  if (values.switch('json')) print(jsonLine(answer));
-  else
-    print(rows.length === 0 ? 'Nothing is accepted as normal.\n' : table(['id', 'rule', 'what', 'by', 'since'], rows));
+  printAnswer(values, answer, () =>
+    rows.length === 0 ? 'Nothing is accepted as normal.\n' : table(['id', 'rule', 'what', 'by', 'since'], rows),
+  );
   return 0;
 }
 
@@ -42,10 +42,6 @@ export async function unaccept(values: Values, [id, extra]: readonly string[]): 
     if (!hasCode(error, 'NOT_FOUND')) throw error;
     throw new VedetteError('NOT_FOUND', `${error.message}; "vedette alerts accepted" shows the ids`);
   });
-  print(
-    values.switch('json')
-      ? jsonLine(answer)
-      : `the acceptance ${id} is undone; if the problem lasts, it is told again\n`,
-  );
+  printAnswer(values, answer, `the acceptance ${id} is undone; if the problem lasts, it is told again\n`);
   return 0;
 }

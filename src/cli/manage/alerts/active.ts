@@ -10,7 +10,7 @@ import type { Style } from '../../common/print/paint.ts';
 import { jsonLine, printable } from '../../common/print/printable.ts';
 import { hint } from '../../common/process/process.ts';
 import { cell, table } from '../../common/print/table.ts';
-import { print, timeText } from '../../common/print/output.ts';
+import { print, printAnswer, timeText } from '../../common/print/output.ts';
 
 const STYLES: Readonly<Record<string, Style>> = { firing: 'red', pending: 'yellow', recovering: 'yellow' };
 
@@ -127,7 +127,7 @@ export async function end(values: Values, words: readonly string[]): Promise<num
   const { ask, ids } = await findAlerts('end', values, words);
   for (const id of ids) {
     const alert = await ask('POST /api/v1/alerts/end', { body: { id } });
-    print(values.switch('json') ? jsonLine(alert) : `${printable(`ended: ${alert.text}`)}\n`);
+    printAnswer(values, alert, `${printable(`ended: ${alert.text}`)}\n`);
     if (alert.ruleNow?.metric !== JOB_SILENT_METRIC)
       hint(`if the problem lasts, the alert begins again and is sent again. ${INSTEAD_OF_END}`);
   }
@@ -143,7 +143,7 @@ export async function acknowledge(values: Values, words: readonly string[]): Pro
     });
     const { by = '', atMs = 0 } = alert.acknowledged ?? {};
     const line = `${printable(`acknowledged by ${by} at ${timeText(atMs)}: ${alert.text}`)}\n`;
-    print(values.switch('json') ? jsonLine(alert) : line);
+    printAnswer(values, alert, line);
   }
   return 0;
 }
@@ -152,7 +152,7 @@ export async function unacknowledge(values: Values, words: readonly string[]): P
   const { ask, ids } = await findAlerts('unacknowledge', values, words);
   for (const id of ids) {
     const alert = await ask('POST /api/v1/alerts/unacknowledge', { body: { id, by: userName() } });
-    print(values.switch('json') ? jsonLine(alert) : `${printable(`not acknowledged: ${alert.text}`)}\n`);
+    printAnswer(values, alert, `${printable(`not acknowledged: ${alert.text}`)}\n`);
   }
   return 0;
 }

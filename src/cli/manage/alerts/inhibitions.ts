@@ -5,9 +5,8 @@ import { invalidArgument } from '../../../core/base/errors.ts';
 import { findBrokers } from '../../common/ask-brokers.ts';
 import { printList } from '../../common/document-actions.ts';
 import type { Values } from '../../common/flags.ts';
-import { jsonLine } from '../../common/print/printable.ts';
 import { cell, table } from '../../common/print/table.ts';
-import { print } from '../../common/print/output.ts';
+import { print, printAnswer } from '../../common/print/output.ts';
 
 export const inhibitions = (values: Values): Promise<number> =>
   printList<Json<'Inhibition'>>(values, inhibitionKind, (all) => {
@@ -32,6 +31,6 @@ export async function uninhibit(values: Values, [name, extra]: readonly string[]
     );
   const ask = await findBrokers(values);
   const answer = await ask('DELETE /api/v1/alerts/inhibitions/{name}', { params: { name } });
-  print(values.switch('json') ? jsonLine(answer) : `${name} is deleted\n`);
+  printAnswer(values, answer, `${name} is deleted\n`);
   return 0;
 }

@@ -25,7 +25,7 @@ import { hint, hintWarnings } from '../../common/process/process.ts';
 import { periodOf } from '../../common/time-range.ts';
 import { warnOfFailingRules } from './active.ts';
 import { warnOfGaps } from './on-call.ts';
-import { print, timeText } from '../../common/print/output.ts';
+import { print, printAnswer, timeText } from '../../common/print/output.ts';
 import { readRuleFiles } from './rule-files.ts';
 import { unroutedInCluster } from './unrouted.ts';
 
@@ -143,6 +143,6 @@ export async function deleteRule(values: Values, [name, extra]: readonly string[
       ? remove('recording').catch((other: unknown) => Promise.reject(isMissing(other) ? error : other))
       : Promise.reject(error),
   );
-  print(values.switch('json') ? jsonLine(answer) : `${name} is deleted\n`);
+  printAnswer(values, answer, `${name} is deleted\n`);
   return 0;
 }

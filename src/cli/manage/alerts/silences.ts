@@ -12,7 +12,7 @@ import { hint, hintWarnings } from '../../common/process/process.ts';
 import { cell, table } from '../../common/print/table.ts';
 import { timeOf } from '../../common/time-range.ts';
 import { matchingText } from '../../../actors/features/provisioning/matching.ts';
-import { print, timeText } from '../../common/print/output.ts';
+import { print, printAnswer, timeText } from '../../common/print/output.ts';
 
 export const silenceFlags: Flags = {
   for: { value: 'DURATION', help: 'silence: duration; by default 1h, and no end with --weekly' },
@@ -136,7 +136,7 @@ export async function silence(values: Values, words: readonly string[]): Promise
   const ask = await findBrokers(values);
   const answer = await ask('POST /api/v1/silences', { body });
   const what = `${words.toReversed().join(' of ') || 'everything'}${labelsText(answer) ? ` with ${labelsText(answer)}` : ''}`;
-  print(values.switch('json') ? jsonLine(answer) : `${printable(what)} is silenced ${whenText(answer)}\n`);
+  printAnswer(values, answer, () => `${printable(what)} is silenced ${whenText(answer)}\n`);
   if (weekly !== undefined && answer.window !== null)
     hint(`${answer.active ? 'now' : 'next'}: ${timeText(answer.window.from)} to ${timeText(answer.window.until)}`);
   if (!values.switch('json')) hint(matchingText('it', answer.matching));
@@ -179,6 +179,6 @@ export async function unsilence(values: Values, [id, extra]: readonly string[]):
     );
   const ask = await findBrokers(values);
   const answer = await ask('DELETE /api/v1/silences/{id}', { params: { id } });
-  print(values.switch('json') ? jsonLine(answer) : `the silence ${id} has ended\n`);
+  printAnswer(values, answer, `the silence ${id} has ended\n`);
   return 0;
 }

@@ -9,7 +9,6 @@ import { limits } from '../../../core/base/limits.ts';
 import { sizeText } from '../../../core/base/text/units.ts';
 import { createRealClock } from '../../../streams/time/real-clock.ts';
 import type { Command, Values } from '../../common/flags.ts';
-import { jsonLine } from '../../common/print/printable.ts';
 import { hint } from '../../common/process/process.ts';
 import { openProgress } from '../../common/print/progress.ts';
 import { brokerDataOf, installedBroker } from '../../install/installed.ts';
@@ -27,6 +26,7 @@ import { type Nightly, nightlyFlags, type Outcome, runNightly, type Saved, saveI
 import { saveSettings } from './settings.ts';
 import { checkEmpty, checkOutside, fillDirectory } from './target.ts';
 import { SUMMARIES } from '../../summaries.ts';
+import { printAnswer } from '../../common/print/output.ts';
 
 export const backupCommand: Command = {
   name: 'backup',
@@ -133,7 +133,7 @@ async function save(values: Values, target: string, shown: string, send?: Send):
     const opened = (path: string) => direct.get(path) ?? openFile(target, path);
     const saved = await (send?.(about, pathsIn(target).map(opened), problems) ?? writeManifest(target, about));
     const result = { problems, ...saved, incomplete: incompleteGroups(copy.plan), accepted: history.accepted };
-    process.stdout.write(values.switch('json') ? jsonLine(result) : textOf(shown, result));
+    printAnswer(values, result, () => textOf(shown, result));
     return { problems: result.problems, lacks: missingGroups(copy.plan) };
   });
 }

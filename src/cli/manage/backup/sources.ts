@@ -6,7 +6,6 @@ import { describeError, hasCode, invalidArgument, VedetteError } from '../../../
 import { covers, parseHistoryFile } from '../../../core/data/history/files.ts';
 import { sizeText } from '../../../core/base/text/units.ts';
 import type { Values } from '../../common/flags.ts';
-import { jsonLine } from '../../common/print/printable.ts';
 import { hint } from '../../common/process/process.ts';
 import { openProgress } from '../../common/print/progress.ts';
 import { bucketAt, isBucket, secretsOf } from './bucket/access.ts';
@@ -15,6 +14,7 @@ import { backupIn, newestBackups } from './bucket/download.ts';
 import { isHistoryFile } from './data-files.ts';
 import { type Backup, bytesOf, checkedBackup } from './manifest.ts';
 import { checkRoom } from './target.ts';
+import { printAnswer } from '../../common/print/output.ts';
 
 const usesBucket = (values: Values): boolean => values.words.some(isBucket) || values.isSet('as-of');
 const isLoss = (error: unknown) => hasCode(error, 'DATA_LOSS', 'NOT_FOUND');
@@ -61,7 +61,7 @@ export async function printBackups(values: Values): Promise<number> {
     ({ time, broker, cluster, isComplete }) =>
       `${time}  ${broker} of cluster ${cluster}${isComplete ? '' : ', with problems'}\n`,
   );
-  process.stdout.write(values.switch('json') ? jsonLine({ backups: lists }) : lines.join(''));
+  printAnswer(values, { backups: lists }, () => lines.join(''));
   return 0;
 }
 

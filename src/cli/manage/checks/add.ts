@@ -6,10 +6,10 @@ import { parseCheck } from '../../../core/features/checks/check.ts';
 import { completeUrl, nameFor, titleFor, withSuggestedTitle } from '../../../core/features/checks/guess.ts';
 import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
 import { labelsFrom } from '../../../core/data/model/names.ts';
-import { print } from '../../common/print/output.ts';
+import { print, printAnswer } from '../../common/print/output.ts';
 import { findBrokers } from '../../common/ask-brokers.ts';
 import type { Flags, Values } from '../../common/flags.ts';
-import { jsonLine, printable } from '../../common/print/printable.ts';
+import { printable } from '../../common/print/printable.ts';
 import { hint, hintWarnings } from '../../common/process/process.ts';
 import { readTextFile } from '../../common/files/read-file.ts';
 import { dueText, howToCall } from './jobs.ts';
@@ -127,7 +127,7 @@ export async function add(values: Values, words: readonly string[]): Promise<num
     ask('PUT /api/v1/checks/{name}', { params: { name }, body: { ...body, ...fields } }),
   );
   const what = isJob ? `a scheduled job, ${dueText(check)}` : `${check.url}, every ${check.every}`;
-  print(values.switch('json') ? jsonLine(check) : `${printable(`${name} is stored: ${what}`)}\n`);
+  printAnswer(values, check, `${printable(`${name} is stored: ${what}`)}\n`);
   hintWarnings(check.warnings ?? []);
   if (isJob && !values.switch('json')) print(`${howToCall(check, values)}\n`);
   return 0;

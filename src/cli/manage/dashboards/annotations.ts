@@ -3,7 +3,7 @@ import { invalidArgument } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { splitSelectors } from '../../../core/data/model/names.ts';
 import { shortList } from '../../../core/base/text/units.ts';
-import { print, timeText } from '../../common/print/output.ts';
+import { print, printAnswer, timeText } from '../../common/print/output.ts';
 import { brokersFlag } from '../../common/ask-cluster.ts';
 import { runAction } from '../../common/actions.ts';
 import { findBrokers } from '../../common/ask-brokers.ts';
@@ -55,7 +55,7 @@ export const annotateCommand: Command = {
     const body = { text, hosts, ...(at !== undefined && { atMs: parseTime(at, 'at') }) };
     const answer = await (await findBrokers(values))('POST /api/v1/annotations', { body });
     const done = `annotated ${hostsText(answer.hosts)} at ${timeText(answer.atMs)} (id ${answer.id})`;
-    print(values.switch('json') ? jsonLine(answer) : `${printable(done)}\n`);
+    printAnswer(values, answer, `${printable(done)}\n`);
     hintWarnings(answer.warnings);
     return 0;
   },
@@ -98,6 +98,6 @@ async function remove(values: Values, [id, extra]: readonly string[]): Promise<n
   if (id === undefined || extra !== undefined)
     throw invalidArgument('words', 'vedette annotations delete takes one id; vedette annotations lists them');
   const answer = await (await findBrokers(values))('DELETE /api/v1/annotations/{id}', { params: { id } });
-  print(values.switch('json') ? jsonLine(answer) : `the annotation ${printable(id)} is deleted\n`);
+  printAnswer(values, answer, `the annotation ${printable(id)} is deleted\n`);
   return 0;
 }

@@ -4,14 +4,14 @@ import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
 import { matchNames } from '../../../core/data/model/names.ts';
 import { type Covered, gapsOf, namesOfServices } from '../../../core/host/services/coverage.ts';
 import { shortList } from '../../../core/base/text/units.ts';
-import { print } from '../../common/print/output.ts';
+import { print, printAnswer } from '../../common/print/output.ts';
 import { brokersFlag } from '../../common/ask-cluster.ts';
 import { runAction } from '../../common/actions.ts';
 import { findBrokers } from '../../common/ask-brokers.ts';
 import { credentialFlags } from '../../common/connect.ts';
 import type { Command, Values } from '../../common/flags.ts';
 import type { Style } from '../../common/print/paint.ts';
-import { jsonLine, printable } from '../../common/print/printable.ts';
+import { printable } from '../../common/print/printable.ts';
 import { cell, table } from '../../common/print/table.ts';
 import { SUMMARIES } from '../../summaries.ts';
 import { gapText } from './coverage-text.ts';
@@ -49,7 +49,7 @@ async function choose(values: Values, [host, word, extra]: Words) {
 }
 
 function done(values: Values, answer: object, line: string): number {
-  print(values.switch('json') ? jsonLine(answer) : `${printable(line)}\n`);
+  printAnswer(values, answer, `${printable(line)}\n`);
   return 0;
 }
 

@@ -13,7 +13,7 @@ import { findBrokers } from '../../common/ask-brokers.ts';
 import { adminClientOf } from '../../common/connect.ts';
 import type { Command, Values } from '../../common/flags.ts';
 import { paintFor } from '../../common/print/paint.ts';
-import { jsonLine, printable } from '../../common/print/printable.ts';
+import { printable } from '../../common/print/printable.ts';
 import { hint } from '../../common/process/process.ts';
 import { LOOKBACK_MS } from '../own-scrapes.ts';
 import { openPrometheus, settingsOf, startOfData, systemFlags, vedetteApi } from '../systems.ts';
@@ -21,6 +21,7 @@ import { type Findings, noFindings, type Systems } from './comparison.ts';
 import { compareOldSamples } from './old-samples.ts';
 import { compareAlerts, compareRules } from './rules.ts';
 import { compareSeries, compareTargets, surveyTargets } from './scrapes.ts';
+import { printAnswer } from '../../common/print/output.ts';
 
 export const compareCommand: Command = {
   name: 'prometheus compare',
@@ -32,7 +33,7 @@ export const compareCommand: Command = {
     const client = adminClientOf(values);
     try {
       const result = await runCompare(values, client);
-      process.stdout.write(values.switch('json') ? jsonLine(result) : resultText(result));
+      printAnswer(values, result, () => resultText(result));
       return result.canSwitchOff ? 0 : 1;
     } finally {
       client.close();
