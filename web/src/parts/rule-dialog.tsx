@@ -11,6 +11,7 @@ import { Problem } from './problem.tsx';
 import { type Delivery, DeliveryFields } from './rule-dialog-delivery.tsx';
 import { fixMacros } from './rule-macros.ts';
 import { ruleName } from './rule-name.ts';
+import { Select } from './select.tsx';
 import './rule-dialog.css';
 
 export interface RuleDraft {
@@ -101,6 +102,7 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
   const [problem, setProblem] = createSignal<string | null>(null);
   onMount(() => dialog.showModal());
 
+  const conditions = (): Condition[] => (promql() === null ? ['above', 'below'] : ['above', 'below', 'there']);
   const hosts = () =>
     host()
       .split(',')
@@ -220,18 +222,12 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
                 />
               }
             >
-              <select
-                aria-label="Metric"
-                onChange={(event) => setMetric(choices.find(({ id }) => id === event.currentTarget.value) ?? first)}
-              >
-                <For each={choices}>
-                  {({ id, label }) => (
-                    <option value={id} selected={metric().id === id}>
-                      {label}
-                    </option>
-                  )}
-                </For>
-              </select>{' '}
+              <Select
+                label="Metric"
+                options={choices.map(({ id, label }) => [id, label])}
+                chosen={metric().id}
+                onChoose={(chosen) => setMetric(choices.find(({ id }) => id === chosen) ?? first)}
+              />{' '}
               of{' '}
               <input
                 type="text"
@@ -243,15 +239,12 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
               />
             </Show>{' '}
             is{' '}
-            <select aria-label="Direction" onChange={(event) => setCondition(event.currentTarget.value as Condition)}>
-              <For each={promql() === null ? (['above', 'below'] as const) : (['above', 'below', 'there'] as const)}>
-                {(word) => (
-                  <option value={word} selected={when() === word}>
-                    {word}
-                  </option>
-                )}
-              </For>
-            </select>{' '}
+            <Select
+              label="Direction"
+              options={conditions().map((word) => [word, word])}
+              chosen={when()}
+              onChoose={setCondition}
+            />{' '}
             <Show when={when() !== 'there'}>{number('Threshold', threshold, setThreshold)}</Show> for{' '}
             <select aria-label="For" onChange={(event) => setSpan(event.currentTarget.value)}>
               <For each={[...new Set([...SPANS, span()])]}>

@@ -1,5 +1,5 @@
 // The fields of the dialogs of Edit, besides the text field of form-dialog.tsx.
-import { For } from 'solid-js';
+import { Select } from '../../parts/select.tsx';
 
 /** A value that is none of the choices becomes one, so that opening and saving changes nothing. */
 export function Choice<Value extends string>(props: {
@@ -13,15 +13,7 @@ export function Choice<Value extends string>(props: {
   return (
     <label>
       <span>{props.label}</span>
-      <select aria-label={props.label} onChange={(event) => props.onInput(event.currentTarget.value as Value)}>
-        <For each={choices}>
-          {([value, text]) => (
-            <option value={value} selected={value === props.value}>
-              {text}
-            </option>
-          )}
-        </For>
-      </select>
+      <Select label={props.label} options={choices} chosen={props.value} onChoose={props.onInput} />
     </label>
   );
 }

@@ -1,28 +1,10 @@
-// The fields of the builder: lists to choose from, filters by labels, and the labels to group by.
+// The fields of the builder: filters by labels, and the labels to group by.
 import { createMemo, createSignal, createUniqueId, For, Index } from 'solid-js';
 import { type Choice, COMPARISONS, type Filter } from './choice.ts';
 import type { Names } from './names.ts';
+import { Select } from '../../parts/select.tsx';
 
 const SUGGESTED_MAX = 500;
-
-export function Select(props: {
-  label: string;
-  options: readonly (readonly [value: string, text: string])[];
-  chosen: string;
-  onChoose: (value: string) => void;
-}) {
-  return (
-    <select aria-label={props.label} onChange={({ currentTarget }) => props.onChoose(currentTarget.value)}>
-      <For each={props.options}>
-        {([value, text]) => (
-          <option value={value} selected={props.chosen === value}>
-            {text}
-          </option>
-        )}
-      </For>
-    </select>
-  );
-}
 
 /** A text field with suggestions, which are asked for when it gets the focus. */
 export function Suggesting(props: {

@@ -4,9 +4,10 @@ import { hasDerived } from '../../panels/derived.ts';
 import { derivedMatchers, selector, translate } from '../../panels/write-query.ts';
 import { type MetricChoice, MetricChooser } from '../../parts/metric-chooser.tsx';
 import { mainMetrics } from '../../store/metrics.ts';
-import { Filters, GroupBy, Select, Suggesting } from './builder-fields.tsx';
+import { Filters, GroupBy, Suggesting } from './builder-fields.tsx';
 import { AGGREGATIONS, type Choice, choiceOf, FUNCTIONS, NO_CHOICE, queryOf, SPANS } from './choice.ts';
 import type { Names } from './names.ts';
+import { Select } from '../../parts/select.tsx';
 
 const mainChoices = (withDerived: boolean): MetricChoice[] =>
   mainMetrics.map(({ label, selector: written, fn }) => ({

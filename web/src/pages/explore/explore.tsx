@@ -38,6 +38,7 @@ import './explore.css';
 import { createNames } from './names.ts';
 import { asWrittenError } from './problems.ts';
 import { QueryField } from './query-field.tsx';
+import { Select } from '../../parts/select.tsx';
 
 const EXAMPLES = [
   ['cpu', 'CPU of each host'],
@@ -212,15 +213,12 @@ export function Explore() {
             chosen={spec().kind ?? null}
             onChoose={(kind) => setQuery({ as: kind === 'chart' ? null : kind })}
           />
-          <select aria-label="Unit" onChange={(event) => setQuery({ unit: event.currentTarget.value })}>
-            <For each={[['', 'Automatic unit'] as const, ...UNITS]}>
-              {([unit, text]) => (
-                <option value={unit} selected={(spec().unit ?? '') === unit}>
-                  {text}
-                </option>
-              )}
-            </For>
-          </select>
+          <Select
+            label="Unit"
+            options={[['', 'Automatic unit'], ...UNITS]}
+            chosen={spec().unit ?? ''}
+            onChoose={(unit) => setQuery({ unit })}
+          />
           <Download answer={data.isOutdated() ? null : data.answer()} onNotes={setNotes} />
           <Show when={may('operator')}>
             <button

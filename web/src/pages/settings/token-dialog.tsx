@@ -1,9 +1,10 @@
 // Creates a token, or a link that logs a colleague in.
-import { createSignal, For, Show } from 'solid-js';
+import { createSignal, Show } from 'solid-js';
 import { dashboardUrl } from '../../frame/address.ts';
 import { request } from '../../parts/api.ts';
 import { Field, FormDialog, labelsIn, namesIn } from '../../parts/form-dialog.tsx';
 import { whenText } from '../../parts/format.ts';
+import { Select } from '../../parts/select.tsx';
 
 export const TITLES = { login: 'Add a colleague', token: 'New token' } as const;
 export type Kind = keyof typeof TITLES;
@@ -54,15 +55,11 @@ export function TokenDialog(props: { kind: Kind; onCreated: (created: Created) =
       <Field label="Name" required hint="shown in the audit log" value={name()} onInput={setName} />
       <label>
         <span>Role</span>
-        <select onChange={(event) => setRole(event.currentTarget.value as keyof typeof ROLES)}>
-          <For each={Object.entries(isLink ? PERSON_ROLES : ROLES)}>
-            {([value, does]) => (
-              <option value={value} selected={value === role()}>
-                {value}: {does}
-              </option>
-            )}
-          </For>
-        </select>
+        <Select
+          options={Object.entries(isLink ? PERSON_ROLES : ROLES).map(([value, does]) => [value, `${value}: ${does}`])}
+          chosen={role()}
+          onChoose={(value) => setRole(value as keyof typeof ROLES)}
+        />
       </label>
       <Show when={role() === 'agent'}>
         <Field label="Hosts" hint="all; or web-*, db-1" value={hosts()} onInput={setHosts} />

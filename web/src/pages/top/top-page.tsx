@@ -36,6 +36,7 @@ import {
 import { TopPrograms } from './top-programs.tsx';
 import { chosenLabels, LabelChooser, LabelNotice } from './top-labels.tsx';
 import { askTop, createTop, refreshMs, SPARK_SECONDS, type Terms } from './top-data.ts';
+import { Select } from '../../parts/select.tsx';
 
 const FUNCTIONS = [
   ['avg', 'Mean'],
@@ -166,15 +167,7 @@ function Top() {
               setQuery({ metric: id === 'cpu' ? null : id, fn: fn === metricOf(id).fn ? null : fn })
             }
           />
-          <select aria-label="Function" onChange={(event) => setQuery({ fn: event.currentTarget.value })}>
-            <For each={FUNCTIONS}>
-              {([name, label]) => (
-                <option value={name} selected={terms().fn === name}>
-                  {label}
-                </option>
-              )}
-            </For>
-          </select>
+          <Select label="Function" options={FUNCTIONS} chosen={terms().fn} onChoose={(fn) => setQuery({ fn })} />
           <LabelChooser />
           <WindowChooser />
           <Segmented
