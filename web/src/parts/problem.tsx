@@ -1,9 +1,9 @@
 // Messages that screen readers announce: a problem at once, and a notice when they are idle. Without a text, they draw nothing.
 import { Show } from 'solid-js';
 
-export const Problem = (props: { text: string | null | undefined }) => (
+export const Problem = (props: { text: string | null | undefined; tone?: 'bad' }) => (
   <Show when={props.text}>
-    <p class="notice" role="alert">
+    <p class="notice" data-tone={props.tone} role="alert">
       {props.text}
     </p>
   </Show>

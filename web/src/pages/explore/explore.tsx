@@ -23,7 +23,7 @@ import { UNITS } from '../../panels/units.ts';
 import { withoutSteps } from '../../panels/write-query.ts';
 import { Checkbox } from '../../parts/checkbox.tsx';
 import { duration } from '../../parts/format.ts';
-import { Notice } from '../../parts/problem.tsx';
+import { Notice, Problem } from '../../parts/problem.tsx';
 import { RuleDialog, type RuleDraft } from '../../parts/rule-dialog.tsx';
 import { Segmented } from '../../parts/segmented.tsx';
 import { may } from '../../store/session.ts';
@@ -181,13 +181,7 @@ export function Explore() {
                   onRun={(promql) => run(at, promql)}
                 />
               </div>
-              <Show when={errorOf(row().promql)}>
-                {(error) => (
-                  <p class="notice" data-tone="bad" role="alert">
-                    {error()}
-                  </p>
-                )}
-              </Show>
+              <Problem tone="bad" text={errorOf(row().promql)} />
             </div>
           )}
         </Index>

@@ -7,6 +7,7 @@ import { Segmented } from '../../parts/segmented.tsx';
 import { may, ownToken } from '../../store/session.ts';
 import { findLines, type FoundLines, type Line } from './found-lines.ts';
 import { LineList } from './line-list.tsx';
+import { Problem } from '../../parts/problem.tsx';
 import './logs.css';
 
 const FIELDS = [
@@ -149,11 +150,7 @@ export function Found(props: { found: FoundLines; isFollowing: boolean; onEarlie
   const lines = () => props.found.lines ?? [];
   return (
     <>
-      <Show when={props.found.problem}>
-        <p class="notice" data-tone="bad" role="alert">
-          {props.found.problem}
-        </p>
-      </Show>
+      <Problem tone="bad" text={props.found.problem} />
       <Show when={props.found.warnings.length > 0}>
         <ul class="notice log-warnings" aria-live="polite">
           <For each={props.found.warnings}>{(warning) => <li>{warning}</li>}</For>

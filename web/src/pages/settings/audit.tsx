@@ -6,6 +6,7 @@ import { createLoader } from '../../parts/loader.ts';
 import { poll } from '../../parts/poll.ts';
 import { Segmented } from '../../parts/segmented.tsx';
 import { createLongList } from '../alerts/long-list.tsx';
+import { Problem } from '../../parts/problem.tsx';
 
 const POLL_MS = 15_000;
 const SHOWN = 100;
@@ -35,11 +36,7 @@ export function Audit() {
         <list.Search label="Search the audit log" />
         <Segmented label="Kind of entry" choices={KINDS} chosen={kind()} onChoose={setKind} />
       </div>
-      <Show when={loader.error()}>
-        <p class="notice" role="alert">
-          {messageOf(loader.error())}
-        </p>
-      </Show>
+      <Problem text={loader.error() ? messageOf(loader.error()) : null} />
       <Show when={log.complete === false}>
         <p class="notice" role="status">
           Entries may be missing: {log.incompleteReason}.

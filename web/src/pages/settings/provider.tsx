@@ -4,6 +4,7 @@ import { dashboardUrl } from '../../frame/base-path.ts';
 import { ApiError, type Json, messageOf, request } from '../../parts/api.ts';
 import { createLoader } from '../../parts/loader.ts';
 import { ProviderDialog, ProxyDialog } from './provider-dialogs.tsx';
+import { Problem } from '../../parts/problem.tsx';
 import './provider.css';
 
 export function Provider() {
@@ -84,13 +85,13 @@ function Way<Settings extends Json<'Provider' | 'ProxyLogin'>>(props: {
     <section class="card sign-on" aria-label={props.title}>
       <h2>{props.title}</h2>
       <p class="muted">{props.children}</p>
-      <Show when={failure() ?? error() ?? settings()?.incompleteReason ?? settings()?.warnings?.join('. ')}>
-        {(problem) => (
-          <p class="notice" role="alert">
-            {messageOf(problem())}
-          </p>
-        )}
-      </Show>
+      <Problem
+        text={
+          (failure() ?? error() ?? settings()?.incompleteReason ?? settings()?.warnings?.join('. '))
+            ? messageOf(failure() ?? error() ?? settings()?.incompleteReason ?? settings()?.warnings?.join('. '))
+            : null
+        }
+      />
       <Show when={settings()}>
         {(shown) => (
           <dl>

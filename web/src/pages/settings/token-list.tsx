@@ -10,6 +10,7 @@ import { poll } from '../../parts/poll.ts';
 import { ownToken } from '../../store/session.ts';
 import { createLongList } from '../alerts/long-list.tsx';
 import { type Created, type Kind, TokenDialog, TITLES } from './token-dialog.tsx';
+import { Problem } from '../../parts/problem.tsx';
 
 type Token = Json<'Token'>;
 
@@ -96,13 +97,13 @@ export function TokenList({ kind }: { kind: Kind }) {
           </button>
         </Show>
       </div>
-      <Show when={failure() ?? loader.error() ?? answer.incompleteReason}>
-        {(problem) => (
-          <p class="notice" role="alert">
-            {messageOf(problem())}
-          </p>
-        )}
-      </Show>
+      <Problem
+        text={
+          (failure() ?? loader.error() ?? answer.incompleteReason)
+            ? messageOf(failure() ?? loader.error() ?? answer.incompleteReason)
+            : null
+        }
+      />
       <Show when={created()}>
         {(made) => (
           <section class="card new-secret" role="status">
