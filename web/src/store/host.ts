@@ -6,12 +6,4 @@ export type Host = Json<'Host'>;
 /** The id of a broker, which reports itself as the host `vedette/ID`; '' for other hosts. */
 export const brokerOf = (hostId: string): string => /^vedette\/(.+)$/.exec(hostId)?.[1] ?? '';
 
-/** The name under which a host reports. Its id has escapes as in a URL, but with `~` for `%`. */
-export function hostName(hostId: string): string {
-  if (!hostId.includes('~')) return hostId;
-  try {
-    return decodeURIComponent(hostId.replaceAll('~', '%'));
-  } catch {
-    return hostId;
-  }
-}
+export { instanceName as hostName } from '../../../src/core/base/instances.ts';

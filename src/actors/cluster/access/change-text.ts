@@ -1,5 +1,6 @@
 // Describes the changes that people make, for the audit log.
 import { jsonWithoutSecrets } from '../../../core/base/net/secrets.ts';
+import { decoded } from '../../../core/base/net/http-url.ts';
 
 const THINGS: Readonly<Record<string, string>> = { hosts: 'host', faults: 'fault' };
 const VERBS: Readonly<Record<string, string>> = { POST: 'saved', PUT: 'saved', DELETE: 'deleted' };
@@ -9,16 +10,8 @@ export function changeText(method: string, path: string, body: unknown): string 
   const [, folder = '', name = ''] = /^\/api\/v1\/([^/]+)(?:\/([^/]+))?$/.exec(path) ?? [];
   const [verb, thing] = [VERBS[method], THINGS[folder]];
   const what =
-    verb === undefined || thing === undefined ? `${method} ${path}` : `${verb} the ${thing} ${decodeName(name)}`;
+    verb === undefined || thing === undefined ? `${method} ${path}` : `${verb} the ${thing} ${decoded(name) ?? name}`;
   return typeof body === 'object' && body !== null ? `${what.trimEnd()} ${jsonWithoutSecrets(body)}` : what;
-}
-
-function decodeName(name: string): string {
-  try {
-    return decodeURIComponent(name);
-  } catch {
-    return name;
-  }
 }
 
 /** Descriptions of the changes that can be made over both HTTP and gRPC. */

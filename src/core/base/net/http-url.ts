@@ -9,6 +9,7 @@ export function isProxyUrl(text: string): boolean {
   return decoded(`${username}:${password}`) !== null;
 }
 
+/** Null if the text has a % that begins no escape. */
 export function decoded(part: string): string | null {
   try {
     return decodeURIComponent(part);

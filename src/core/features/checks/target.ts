@@ -11,6 +11,7 @@
 import { invalidArgument } from '../../base/errors.ts';
 import { checkLogin } from '../../base/net/url-login.ts';
 import { helloOf, isUrl, toUrl } from '../../base/net/url.ts';
+import { decoded } from '../../base/net/http-url.ts';
 
 const DNS_TYPES = ['A', 'AAAA', 'CNAME', 'MX', 'NS', 'PTR', 'SOA', 'SRV', 'TXT'] as const;
 
@@ -113,13 +114,4 @@ function asciiName(name: string): string {
   const url = `http://${name}`;
   if (/[/@]/.test(name) || !isUrl(url)) throw wrong('url has no valid host name');
   return toUrl(url).hostname.replace(/^\[|\]$/g, '');
-}
-
-/** Null if the text has a % that begins no escape. */
-function decoded(text: string): string | null {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return null;
-  }
 }
