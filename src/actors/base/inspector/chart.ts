@@ -2,43 +2,22 @@
 // nobody has to draw it by hand.
 //
 // A state is named by its path, e.g. `leader.serving`, and the whole statechart by ''. Names with a colon are pseudo-states, such as the start.
+import type { Json } from '../api/table/json.ts';
 
 /** A cause for a change of state, or an event that is handled without one. */
-export interface Reason {
-  readonly event: string;
-  readonly guard: string | null;
-  /** The label of the arrow. */
-  readonly words: string;
-}
-
-export interface Arrow {
-  readonly from: string;
-  readonly to: string;
-  readonly reasons: readonly Reason[];
-}
+export type Reason = Json<'Reason'>;
 
 /**
+ * A state, or a pseudo-state of one of these kinds:
  * - `choice`: a state that is left at once.
  * - `any`: stands for every state in the same outer box.
  * - `start`: points to the initial state.
  */
-export type BoxKind = 'state' | 'parallel' | 'final' | 'choice' | 'any' | 'start';
+export type Box = Json<'Box'>;
+export type BoxKind = Box['kind'];
 
-export interface Box {
-  readonly id: string;
-  readonly name: string;
-  readonly kind: BoxKind;
-  readonly description: string;
-  readonly children: readonly Box[];
-  /** Events that the state handles without a transition to another one. */
-  readonly handles: readonly Reason[];
-}
-
-export interface Chart {
-  readonly machine: string;
-  readonly root: Box;
-  readonly arrows: readonly Arrow[];
-}
+export type Chart = Json<'Chart'>;
+export type Arrow = Chart['arrows'][number];
 
 /** A box and everything in it. Outer boxes come first. */
 export function boxesIn(box: Box): Box[] {
