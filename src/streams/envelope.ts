@@ -7,7 +7,7 @@ import type { BrokerFeatures } from '../core/features/control/features.ts';
 import type { AgentAddress } from '../core/data/model/frame.ts';
 import type { HistoryGaps } from '../core/data/history/gaps.ts';
 import type { Outcome } from '../core/data/cluster/outcome.ts';
-import type { HostService, PortUnits } from '../core/data/model/host-service.ts';
+import type { ServiceList } from '../core/data/model/host-service.ts';
 import type { PlacedConfiguration } from '../machines/raft/membership.ts';
 import type { RaftMessage } from '../machines/raft/messages.ts';
 
@@ -58,8 +58,8 @@ export interface RaftBatch {
   readonly envelopes: readonly RaftEnvelope[];
 }
 
-/** One host's liveness, known to the broker that holds its session. */
-export interface HostHeartbeat {
+/** One host's liveness, known to the broker that holds its session. The fields of `ServiceList` are missing if the heartbeat did not have them. */
+export interface HostHeartbeat extends ServiceList {
   readonly host: HostId;
   readonly agent: string;
   /** The address from which the agent connects. */
@@ -73,12 +73,6 @@ export interface HostHeartbeat {
   readonly rowsEveryMs: Millis;
   /** The reason why rows were rejected since its last heartbeat, if any were. */
   readonly rejection?: string;
-  /** Missing if the heartbeat did not have them. */
-  readonly services?: readonly HostService[];
-  readonly portUnits?: PortUnits;
-  readonly addresses?: readonly string[];
-  readonly distribution?: string;
-  readonly kernel?: string;
   /** Missing if the host has no agent of its own. */
   readonly agentVersion?: string;
 }

@@ -3,8 +3,6 @@
 //   browser ◀─ WebSocket ─ session ─ subscription ─▶ shared stream ─▶ one broker's stream, resumed at another by cursor
 //   browser ◀─ REST ─ routes ─▶ any broker that answers
 import type { Observable } from 'rxjs';
-import type { Clock } from '../../streams/time/clock.ts';
-import type { Inspector } from '../../streams/charts/inspector.ts';
 import type { Random } from '../../streams/random.ts';
 import type { Route } from '../base/api/http-route.ts';
 import type { MonitorClient } from '../base/api/monitor-client.ts';
@@ -15,34 +13,26 @@ import { createBatchSteps } from './batch-steps.ts';
 import type { BrowserConnection } from './live/browser-connection.ts';
 import { type BrokerPool, createBrokerPool } from './brokers/broker-pool.ts';
 import { type BrowserSession, serveBrowser } from './live/browser-session.ts';
-import type { Chart } from '../base/inspector/chart.ts';
-import type { AskMachines } from '../base/inspector/machine-questions.ts';
 import { machineRoutes } from '../base/inspector/machine-routes.ts';
-import { clusterRoutes, createAskBrokers, type FetchJson, linkRoutes } from './cluster-routes.ts';
+import { clusterRoutes, createAskBrokers, linkRoutes } from './cluster-routes.ts';
 import { dashboardRoute } from '../base/api/route.ts';
 import { keepLanes } from './lanes.ts';
-import { askAllProcesses } from './machines.ts';
+import { askAllProcesses, type MachinePorts } from './machines.ts';
 import { createLiveQueries } from './live/live-queries.ts';
 import { createSharedStreams } from './live/shared-streams.ts';
 import { mapRoute } from './system-map.ts';
 import { processRoutes } from './process-routes.ts';
 import { pullRoutes } from './live/pull.ts';
 
-export interface DashboardPorts {
+export interface DashboardPorts extends Omit<MachinePorts, 'pool'> {
   /** gRPC addresses of brokers, at least one. */
   readonly seeds: readonly string[];
   readonly clients: (address: string) => MonitorClient;
-  readonly fetchJson: FetchJson;
   readonly connections: Observable<BrowserConnection>;
   readonly processFigures: () => ProcessFigures;
-  /** Asks `vedette up` for its statecharts. Null if it did not start this dashboard. */
-  readonly askSupervisor: AskMachines | null;
-  readonly drawChart: (chart: Chart) => Promise<string>;
   /** True to follow the control group while no page is open. */
   readonly keepsLanes?: boolean;
-  readonly clock: Clock;
   readonly random: Random;
-  readonly inspector: Inspector;
   readonly say: (message: string) => void;
   readonly warn: (message: string) => void;
 }

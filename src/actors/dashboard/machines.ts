@@ -25,6 +25,7 @@ const TRANSIT_MS: Millis = 1_000;
 export interface MachinePorts {
   readonly pool: BrokerPool;
   readonly fetchJson: FetchJson;
+  /** Asks `vedette up` for its statecharts. Null if it did not start this dashboard. */
   readonly askSupervisor: AskMachines | null;
   readonly drawChart: (chart: Chart) => Promise<string>;
   readonly inspector: Inspector;

@@ -9,22 +9,9 @@ import type { Clock } from '../time/clock.ts';
 import type { Inspection } from './inspection.ts';
 import { createMessageLog, type MessageLog } from './message-log.ts';
 import { type ChartStreams, statePaths, type Transition } from './transition.ts';
+import type { MachineSummary } from '../../core/data/cluster/machine-past.ts';
 
-/** A running statechart. */
-export interface MachineSummary {
-  readonly id: string;
-  readonly kind: string;
-  /** The name of the chart. */
-  readonly machine: string;
-  /** The active states without substates, as paths: `a.b.c`. If there are several, they are separated by commas. */
-  readonly state: string;
-  /** The time at which it entered this state, ms since 1970. */
-  readonly since: Millis;
-  /** The term of a member of a Raft group. */
-  readonly term?: number;
-  /** The last times in which the process of such a member stood still. */
-  readonly pauses?: readonly { readonly from: Millis; readonly to: Millis }[];
-}
+export type { MachineSummary };
 
 export interface MachineTransition {
   readonly at: Millis;

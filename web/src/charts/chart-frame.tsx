@@ -29,24 +29,25 @@ const AlertButton = (props: { title: string; onClick: () => void }) => (
   </button>
 );
 
-export function ChartFrame(props: {
-  title: string;
+export interface FrameProps {
+  readonly title: string;
   /** False if the page has a title for this chart already. */
-  hasHead?: boolean | undefined;
-  view: TimeView;
-  legend: JSX.Element;
-  onAlert?: (() => void) | undefined;
+  readonly hasHead?: boolean | undefined;
+  readonly view: TimeView;
+  /** Opens the dialog for a rule about this chart. */
+  readonly onAlert?: (() => void) | undefined;
   /** The queries that draw the same in Explore. */
-  explore?: PanelSpec | undefined;
+  readonly explore?: PanelSpec | undefined;
   /** The hosts whose annotations it shows; empty for all. By default, those of `PageHosts`. Without both, it shows none. */
-  hosts?: readonly string[] | undefined;
+  readonly hosts?: readonly string[] | undefined;
   /** Shown after the title. */
-  about?: JSX.Element;
+  readonly about?: JSX.Element;
   /** Shown below the plot. */
-  notes?: JSX.Element;
-  /** The content of the plot area. */
-  children: JSX.Element;
-}) {
+  readonly notes?: JSX.Element;
+}
+
+/** `children` is the content of the plot area. */
+export function ChartFrame(props: FrameProps & { legend: JSX.Element; children: JSX.Element }) {
   let plot!: HTMLDivElement;
   let pressed: { readonly x: number; readonly time: number } | null = null;
   /** Only the chart under the pointer shows the time. */

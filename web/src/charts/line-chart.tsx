@@ -1,14 +1,13 @@
 // Line charts, drawn by uPlot. Lines can be stacked, or the second one mirrored below zero.
-import { createEffect, createMemo, createSignal, type JSX, on, onCleanup, onMount, untrack } from 'solid-js';
+import { createEffect, createMemo, createSignal, on, onCleanup, onMount, untrack } from 'solid-js';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
 import { theme } from '../frame/theme.ts';
-import type { PanelSpec } from '../panels/panel-spec.ts';
 import type { Leaderless } from '../parts/elections.ts';
 import { breakAtGaps, type Gap, gapsIn, type Loaded, usualStep } from '../store/gaps.ts';
 import { withValues } from '../store/points.ts';
 import { colour, mix } from './canvas.ts';
-import { AXIS_WIDTH, ChartFrame } from './chart-frame.tsx';
+import { AXIS_WIDTH, ChartFrame, type FrameProps } from './chart-frame.tsx';
 import {
   axisFromZero,
   type FittedAxis,
@@ -32,9 +31,7 @@ const DASHES = { solid: [], dashed: [7, 4], dotted: [1.5, 3] } as const;
 /** An `area` is filled, and has a dot for each row. `signed` lines may have negative values. */
 export type Form = 'lines' | 'area' | 'stacked' | 'mirrored' | 'signed';
 
-export interface LineChartProps {
-  readonly title: string;
-  readonly hasHead?: boolean | undefined;
+export interface LineChartProps extends FrameProps {
   readonly form: Form;
   readonly scale: ValueScale;
   /** The top of the axis. By default it follows the values. */
@@ -50,19 +47,9 @@ export interface LineChartProps {
   readonly lines: readonly Line[];
   readonly figures?: LegendFigures | undefined;
   readonly bands?: readonly Band[];
-  readonly view: TimeView;
   /** Times at which the shard had no leader, in seconds since 1970. They are marked on the chart. */
   readonly leaderless?: readonly Leaderless[];
   readonly alerts?: readonly AlertMark[];
-  /** Opens the dialog for a rule about this chart. */
-  readonly onAlert?: (() => void) | undefined;
-  /** The queries that draw the same in Explore. */
-  readonly explore?: PanelSpec | undefined;
-  /** The hosts whose annotations it shows (chart-frame.tsx). */
-  readonly hosts?: readonly string[];
-  /** Shown after the title. */
-  readonly about?: JSX.Element;
-  readonly notes?: JSX.Element;
 }
 
 const FONT = '11px system-ui, sans-serif';
@@ -129,14 +116,7 @@ export function LineChart(props: LineChartProps) {
 
   return (
     <ChartFrame
-      title={props.title}
-      hasHead={props.hasHead}
-      view={props.view}
-      onAlert={props.onAlert}
-      explore={props.explore}
-      hosts={props.hosts}
-      about={props.about}
-      notes={props.notes}
+      {...props}
       legend={
         <Legend
           scale={props.scale}

@@ -16,13 +16,19 @@ interface Change {
   readonly term?: number;
 }
 
-interface Machine {
+/** A running statechart. */
+export interface MachineSummary {
   readonly id: string;
   readonly kind: string;
+  /** The name of the chart. */
   readonly machine: string;
+  /** The active states without substates, as paths: `a.b.c`. If there are several, they are separated by commas. */
   readonly state: string;
+  /** The time at which it entered this state, ms since 1970. */
   readonly since: number;
+  /** The term of a member of a Raft group. */
   readonly term?: number;
+  /** The last times in which the process of such a member stood still. */
   readonly pauses?: readonly { readonly from: number; readonly to: number }[];
 }
 
@@ -33,7 +39,7 @@ interface Gap {
 }
 
 export interface Past {
-  readonly last: Machine;
+  readonly last: MachineSummary;
   readonly seenAt: number;
   readonly transitions: readonly Change[];
   readonly gaps: readonly Gap[];
@@ -56,7 +62,12 @@ export function withSilence(past: Past): Past {
 }
 
 /** @param changes may repeat known ones, or lack some. */
-export function withAnswer(past: Past | undefined, last: Machine, changes: readonly Change[], asked: Asked): Past {
+export function withAnswer(
+  past: Past | undefined,
+  last: MachineSummary,
+  changes: readonly Change[],
+  asked: Asked,
+): Past {
   const keyOf = ({ at, to }: Change): string => `${at} ${to}`;
   const known = new Map(past?.transitions.map((change) => [keyOf(change), change]));
   const hasRestarted = changes.some(

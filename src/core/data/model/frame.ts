@@ -1,7 +1,7 @@
 // The samples of a host. A row has one timestamp and one value for each series.
 import type { HostJob } from './host-jobs.ts';
 import type { HostId, Millis } from '../../base/ids.ts';
-import type { HostService, PortUnits } from './host-service.ts';
+import type { ServiceList } from './host-service.ts';
 
 export type SeriesKind = 'gauge' | 'counter';
 
@@ -74,7 +74,7 @@ export interface AgentAddress {
 export type HostKind = 'host' | 'target';
 
 /** The replicated facts about a host, or about a target while it has series in memory. */
-export interface HostRecord {
+export interface HostRecord extends ServiceList {
   readonly host: HostId;
   /** If it is missing, the source counts as a host. */
   readonly kind?: HostKind;
@@ -90,11 +90,6 @@ export interface HostRecord {
   readonly rejection?: string;
   /** The jobs that report for it. Their labels are not in `labels`, which only agents give. */
   readonly jobs?: readonly HostJob[];
-  readonly services?: readonly HostService[];
-  readonly portUnits?: PortUnits;
-  readonly addresses?: readonly string[];
-  readonly distribution?: string;
-  readonly kernel?: string;
   readonly agentVersion?: string;
   /** True if the host reports by remote write or OTLP, so that a forwarder sends its heartbeats. */
   readonly isForwarded?: boolean;

@@ -26,16 +26,15 @@ import {
   type LostTime,
 } from '../../../../machines/host-session.ts';
 import { Channel, consume, routeBy } from '../../../../streams/channel.ts';
-import type { Clock, Timer } from '../../../../streams/time/clock.ts';
+import type { Timer } from '../../../../streams/time/clock.ts';
 import type { HostDuplicate, HostHeartbeat } from '../../../../streams/envelope.ts';
 import type { Inspector } from '../../../../streams/charts/inspector.ts';
 import { createHostAgents, sameAgents } from './host-agents.ts';
 import type { HostUpdate } from './host-records.ts';
 import { endsUp, hostsWithEndedUp, lastUps, targetState } from './removed-targets.ts';
-import type { SeriesStore } from '../series/series-store.ts';
 import { hasAgentLabels } from './host-kind.ts';
 import { isBetweenReports } from './job-rhythm.ts';
-import { createTargetStates } from './target-states.ts';
+import { createTargetStates, type TargetStatesPorts } from './target-states.ts';
 import { createHostRejections } from './host-rejections.ts';
 import { type Running, runMachine } from '../../../../streams/charts/run-machine.ts';
 import type { EventFrom, SnapshotFrom } from 'xstate';
@@ -65,17 +64,13 @@ export interface HostStates {
   stop(): void;
 }
 
-export interface HostStatesPorts {
+export interface HostStatesPorts extends TargetStatesPorts {
   readonly self: BrokerId;
-  readonly hosts: ReadonlyMap<HostId, HostRecord>;
-  readonly clock: Clock;
   readonly inspector: Inspector;
   readonly heartbeats: Observable<ShardHeartbeats>;
   /** The heartbeat interval of agents. Assumed for each host until its first heartbeat arrives here. */
   readonly heartbeatMs: () => Millis;
   readonly lostTime: () => LostTime;
-  readonly series: () => SeriesStore;
-  readonly announce: (update: HostUpdate) => void;
 }
 
 type HostChart = Running<SnapshotFrom<typeof hostSessionMachine>, EventFrom<typeof hostSessionMachine>>;
