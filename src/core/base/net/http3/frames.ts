@@ -3,6 +3,7 @@
 import { VedetteError } from '../../errors.ts';
 import { sizeText } from '../../text/units.ts';
 import { readVarint, varint } from './varint.ts';
+import { finish, joinBytes } from '../../work.ts';
 
 export interface Frame {
   readonly type: number;
@@ -43,7 +44,7 @@ export class FrameReader {
     this.#pieces.push(piece);
     this.#length += piece.length;
     if (this.#length < this.#needed) return [];
-    const bytes = this.#pieces.length === 1 ? piece : joined(this.#pieces, this.#length);
+    const bytes = this.#pieces.length === 1 ? piece : finish(joinBytes(this.#pieces));
     const frames: Frame[] = [];
     let at = 0;
     for (;;) {
@@ -70,14 +71,4 @@ export class FrameReader {
     this.#length = bytes.length - at;
     return frames;
   }
-}
-
-function joined(pieces: readonly Uint8Array[], length: number): Uint8Array {
-  const bytes = new Uint8Array(length);
-  let at = 0;
-  for (const piece of pieces) {
-    bytes.set(piece, at);
-    at += piece.length;
-  }
-  return bytes;
 }
