@@ -10,9 +10,6 @@ import type { ClusterAccess } from '../cluster/access/cluster-access.ts';
 import type { SendMessage } from '../alerts/send/send-message.ts';
 import type { AlarmTwin } from '../alerts/send/alarm-twin.ts';
 import type { BrokerId, HostId, ClusterId, Millis, ShardId } from '../../core/base/ids.ts';
-import type { Clock } from '../../streams/time/clock.ts';
-import type { Inspector } from '../../streams/charts/inspector.ts';
-import type { Random } from '../../streams/random.ts';
 import type { AdminService, StorageStatus } from '../base/api/admin-service.ts';
 import type { PeerTransport } from '../cluster/peers/peers.ts';
 import type { BrokerFigures } from './broker-figures.ts';
@@ -38,14 +35,12 @@ import type { Shard } from '../cluster/shard/shard.ts';
 import type { IdentityStore } from '../base/stores/identity.ts';
 import type { BrokerLog } from '../base/stores/log/log-store.ts';
 import type { OpenNoteFile } from '../base/stores/note-file.ts';
+import type { ActorPorts } from '../../streams/actor-ports.ts';
 
-export interface BrokerPorts {
+export interface BrokerPorts extends ActorPorts {
   readonly id: BrokerId;
   readonly grpcAddress: string;
   readonly httpAddress: string;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly inspector: Inspector;
   readonly log: BrokerLog;
   readonly identity: IdentityStore;
   readonly noteFile: OpenNoteFile;

@@ -7,12 +7,11 @@ import {
   type ChildProcessEvent,
   childProcessMachine,
 } from '../../../machines/child-process.ts';
-import type { Clock, Timer } from '../../../streams/time/clock.ts';
-import type { Inspector } from '../../../streams/charts/inspector.ts';
+import type { Timer } from '../../../streams/time/clock.ts';
 import { statePaths } from '../../../streams/charts/transition.ts';
-import type { Random } from '../../../streams/random.ts';
 import { backoffDelay } from '../../../streams/time/backoff.ts';
 import { runMachine } from '../../../streams/charts/run-machine.ts';
+import type { ActorPorts } from '../../../streams/actor-ports.ts';
 
 export interface ChildSpec {
   readonly name: string;
@@ -73,14 +72,11 @@ export interface Supervisor {
   stop(done: () => void): void;
 }
 
-export interface SupervisorPorts {
+export interface SupervisorPorts extends ActorPorts {
   readonly specs: readonly ChildSpec[];
   /** Called for a process that exited normally. If it has not left the cluster, it is restarted. */
   readonly hasLeft: (name: string) => boolean;
   readonly processes: ChildProcesses;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly inspector: Inspector;
 }
 
 const EXIT_OK = 0;

@@ -3,11 +3,9 @@ import type { Observable, Subject } from 'rxjs';
 import type { BrokerFeatures } from '../../../core/features/control/features.ts';
 import type { VedetteError } from '../../../core/base/errors.ts';
 import type { BrokerId, ClusterId } from '../../../core/base/ids.ts';
-import type { Clock } from '../../../streams/time/clock.ts';
 import type { PeerHello, PeerMessage, RaftEnvelope, RpcMessage } from '../../../streams/envelope.ts';
-import type { Inspector } from '../../../streams/charts/inspector.ts';
-import type { Random } from '../../../streams/random.ts';
 import type { Wire } from '../../../streams/wire.ts';
+import type { ActorPorts } from '../../../streams/actor-ports.ts';
 
 export interface PeerView {
   readonly id: BrokerId;
@@ -50,15 +48,12 @@ export interface Peers {
   stop(): void;
 }
 
-export interface PeersPorts {
+export interface PeersPorts extends ActorPorts {
   readonly self: BrokerId;
   /** The initial members with their gRPC addresses. */
   readonly members: ReadonlyMap<BrokerId, string>;
   readonly hello: () => Omit<PeerHello, 'kind' | 'protocol'>;
   readonly transport: PeerTransport;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly inspector: Inspector;
   readonly warn: (message: string) => void;
   /** Called with the features that an accepted hello names as on, before any later message of that peer. */
   readonly heardOfFeatures?: (enabled: readonly string[]) => void;

@@ -4,11 +4,8 @@
 import type { Observable } from 'rxjs';
 import type { BrokerId, GroupId, Millis } from '../../../core/base/ids.ts';
 import { Channel, consume, routeBy } from '../../../streams/channel.ts';
-import type { Clock } from '../../../streams/time/clock.ts';
 import type { BrokerHeartbeat, RaftEnvelope } from '../../../streams/envelope.ts';
-import type { Inspector } from '../../../streams/charts/inspector.ts';
 import { isVote, type SeenMessage, seenType } from '../../../streams/charts/message-log.ts';
-import type { Random } from '../../../streams/random.ts';
 import type { RaftMessage } from '../../../machines/raft/messages.ts';
 import type { RaftGroup, StateMachine } from '../raft/raft-group.ts';
 import type { RaftGroupOptions } from '../raft/options.ts';
@@ -17,6 +14,7 @@ import type { SnapshotPorts } from '../raft/snapshots/group-snapshots.ts';
 import type { LogStore } from '../../base/stores/log/log-store.ts';
 import { type BrokerHeartbeatsPorts, createBrokerHeartbeats, type Fitness } from './broker-heartbeats.ts';
 import type { FromPeer } from './peer-messages.ts';
+import type { ActorPorts } from '../../../streams/actor-ports.ts';
 
 export interface RaftGroups {
   readonly groups: ReadonlyMap<GroupId, RaftGroup>;
@@ -34,12 +32,9 @@ export interface RaftGroups {
   stop(): void;
 }
 
-export interface RaftGroupsPorts {
+export interface RaftGroupsPorts extends ActorPorts {
   readonly self: BrokerId;
-  readonly clock: Clock;
-  readonly random: Random;
   readonly log: LogStore;
-  readonly inspector: Inspector;
   /** Messages with a wrong sender, and those to groups without a member on this broker, are dropped. */
   readonly batches: Observable<FromPeer<'raft'>>;
   readonly heartbeats: Observable<FromPeer<'brokerHeartbeat'>>;

@@ -2,17 +2,15 @@
 import { describeError } from '../../../core/base/errors.ts';
 import { type RowWriterEffect, type RowWriterEvent, rowWriterMachine } from '../../../machines/row-writer.ts';
 import { type Backoff, backoffDelay } from '../../../streams/time/backoff.ts';
-import type { Clock, Timer } from '../../../streams/time/clock.ts';
-import type { Inspector } from '../../../streams/charts/inspector.ts';
-import type { Random } from '../../../streams/random.ts';
+import type { Timer } from '../../../streams/time/clock.ts';
 import { runMachine } from '../../../streams/charts/run-machine.ts';
+import type { ActorPorts } from '../../../streams/actor-ports.ts';
 
-export interface RowWriterPorts extends Record<Exclude<RowWriterEffect['type'], 'scheduleRetry'>, () => void> {
+export interface RowWriterPorts
+  extends Record<Exclude<RowWriterEffect['type'], 'scheduleRetry'>, () => void>,
+    ActorPorts {
   readonly id: string;
   readonly backoff: Backoff;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly inspector: Inspector;
 }
 
 export interface RunningRowWriter {

@@ -2,9 +2,6 @@
 // connection is closed.
 import { describeError, invalidArgument, notFound, VedetteError } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
-import type { Clock } from '../../../streams/time/clock.ts';
-import type { Inspector } from '../../../streams/charts/inspector.ts';
-import type { Random } from '../../../streams/random.ts';
 import { WEBSOCKET_ACCESS } from '../../cluster/access/rules.ts';
 import type { BrowserConnection } from './browser-connection.ts';
 import type { BrokerPool } from '../brokers/broker-pool.ts';
@@ -21,15 +18,13 @@ import {
 import { type LiveQueries, openLiveSubscription } from './live-queries.ts';
 import type { SharedStreams } from './shared-streams.ts';
 import { openViewerSubscription, type ViewerSubscription } from './viewer-subscription.ts';
+import type { ActorPorts } from '../../../streams/actor-ports.ts';
 
-export interface BrowserPorts {
+export interface BrowserPorts extends ActorPorts {
   readonly connection: BrowserConnection;
   readonly pool: BrokerPool;
   readonly queries: LiveQueries;
   readonly streams: SharedStreams;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly inspector: Inspector;
   /** Returns a new number for each subscription of the dashboard. */
   readonly nextNumber: () => number;
   /** Called for each message of a subscription. */

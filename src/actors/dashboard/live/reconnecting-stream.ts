@@ -9,17 +9,13 @@ import {
   viewerSubscriptionMachine,
 } from '../../../machines/viewer-subscription.ts';
 import { nextTargetDelay } from '../../../streams/time/backoff.ts';
-import type { Clock, Timer } from '../../../streams/time/clock.ts';
-import type { Inspector } from '../../../streams/charts/inspector.ts';
-import type { Random } from '../../../streams/random.ts';
+import type { Timer } from '../../../streams/time/clock.ts';
 import { runMachine } from '../../../streams/charts/run-machine.ts';
 import type { Source } from '../../../streams/sink.ts';
+import type { ActorPorts } from '../../../streams/actor-ports.ts';
 
-export interface ReconnectingStreamPorts<T> {
+export interface ReconnectingStreamPorts<T> extends ActorPorts {
   readonly machineId: string;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly inspector: Inspector;
   /** The number of brokers that can be tried. */
   readonly brokers: () => number;
   /** Opens a source that begins after the last message that was passed on. */

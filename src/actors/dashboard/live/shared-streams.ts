@@ -15,9 +15,6 @@
 import type { VedetteError } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { vedette } from '../../../core/data/proto/proto.ts';
-import type { Clock } from '../../../streams/time/clock.ts';
-import type { Inspector } from '../../../streams/charts/inspector.ts';
-import type { Random } from '../../../streams/random.ts';
 import type { Source } from '../../../streams/sink.ts';
 import { selectionKey } from '../../query/subscriptions/selection.ts';
 import type { BrokerPool } from '../brokers/broker-pool.ts';
@@ -25,6 +22,7 @@ import type { SubscribeMessage } from './browser-messages.ts';
 import { type ReconnectingStream, openReconnectingStream } from './reconnecting-stream.ts';
 import { createPushWriter, type Push, type PushWriter } from './push.ts';
 import { SharedReader } from './shared-reader.ts';
+import type { ActorPorts } from '../../../streams/actor-ports.ts';
 
 /** The part of a request that decides the stream: viewers with equal parameters share one. */
 export type StreamParams = Pick<SubscribeMessage, 'hosts' | 'metrics' | 'labels' | 'delivery' | 'maxRateHz' | 'events'>;
@@ -46,11 +44,8 @@ export interface SharedStreams {
   stop(): void;
 }
 
-export interface SharedStreamsPorts {
+export interface SharedStreamsPorts extends ActorPorts {
   readonly pool: Pick<BrokerPool, 'brokers' | 'subscribe'>;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly inspector: Inspector;
 }
 
 export function createSharedStreams(ports: SharedStreamsPorts): SharedStreams {

@@ -1,8 +1,5 @@
 // One subscription of a browser: writes the messages of a shared stream to the browser's socket, and remembers the last cursor.
 import type { VedetteError } from '../../../core/base/errors.ts';
-import type { Clock } from '../../../streams/time/clock.ts';
-import type { Inspector } from '../../../streams/charts/inspector.ts';
-import type { Random } from '../../../streams/random.ts';
 import { streamWarnings } from '../../query/subscriptions/stream-warnings.ts';
 import type { BrowserConnection } from './browser-connection.ts';
 import type { BrokerPool } from '../brokers/broker-pool.ts';
@@ -11,6 +8,7 @@ import { DatagramRows } from './datagram-rows.ts';
 import { openReconnectingStream } from './reconnecting-stream.ts';
 import { type Format, headOf, type Push } from './push.ts';
 import { type SharedStreams, subscribeRequestOf } from './shared-streams.ts';
+import type { ActorPorts } from '../../../streams/actor-ports.ts';
 
 export interface ViewerSubscription {
   /** Call this when the browser's socket has room again. */
@@ -20,16 +18,13 @@ export interface ViewerSubscription {
   close(): void;
 }
 
-export interface ViewerPorts {
+export interface ViewerPorts extends ActorPorts {
   /** The id of the chart: dashboard/subscription/N. */
   readonly machineId: string;
   readonly request: SubscribeMessage;
   readonly format: Format;
   readonly streams: SharedStreams;
   readonly pool: Pick<BrokerPool, 'brokers' | 'call'>;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly inspector: Inspector;
   /** Returns false if the socket is full. Then `drained` is called later. */
   readonly send: BrowserConnection['send'];
   readonly sendDatagram?: BrowserConnection['sendDatagram'];

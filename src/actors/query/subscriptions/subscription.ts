@@ -16,9 +16,7 @@ import {
   subscriptionMachine,
 } from '../../../machines/subscription.ts';
 import { consume } from '../../../streams/channel.ts';
-import type { Clock, Timer } from '../../../streams/time/clock.ts';
-import type { Inspector } from '../../../streams/charts/inspector.ts';
-import type { Random } from '../../../streams/random.ts';
+import type { Timer } from '../../../streams/time/clock.ts';
 import { backoffDelay } from '../../../streams/time/backoff.ts';
 import { runMachine, type Untimed } from '../../../streams/charts/run-machine.ts';
 import type { Sink } from '../../../streams/sink.ts';
@@ -35,8 +33,9 @@ import { createOutgoing } from './outgoing.ts';
 import { checkSubscribeRequest } from './request.ts';
 import { createPump } from './pump.ts';
 import type { Selections } from './selection.ts';
+import type { ActorPorts } from '../../../streams/actor-ports.ts';
 
-export interface SubscriptionPorts {
+export interface SubscriptionPorts extends ActorPorts {
   /** BROKER/subscription/N. */
   readonly machineId: string;
   readonly request: vedette.v1.SubscribeRequest;
@@ -48,9 +47,6 @@ export interface SubscriptionPorts {
   readonly readers: ShardReaders;
   readonly selections: Selections;
   readonly schemas: SchemaCache;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly inspector: Inspector;
   readonly clusterEvents: ClusterEvents;
   /** How far back a subscription without a cursor can start. */
   readonly backfillMaxMs: Millis;

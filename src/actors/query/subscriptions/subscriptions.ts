@@ -1,8 +1,5 @@
 // All subscriptions of a broker.
 import { unavailable, VedetteError } from '../../../core/base/errors.ts';
-import type { Clock } from '../../../streams/time/clock.ts';
-import type { Inspector } from '../../../streams/charts/inspector.ts';
-import type { Random } from '../../../streams/random.ts';
 import type { ClusterConfig } from '../../cluster/control/cluster-config.ts';
 import type { ClusterEvents } from '../../cluster/control/cluster-events.ts';
 import type { Directory } from '../../cluster/shard/directory.ts';
@@ -13,6 +10,7 @@ import type { ShardReaders } from '../../cluster/shard/shard-readers.ts';
 import { createSelections } from './selection.ts';
 import { withWarnings } from './stream-warnings.ts';
 import { openSubscription } from './subscription.ts';
+import type { ActorPorts } from '../../../streams/actor-ports.ts';
 
 export interface Subscriptions extends Pick<MonitorService, 'subscribe'> {
   readonly count: number;
@@ -20,14 +18,11 @@ export interface Subscriptions extends Pick<MonitorService, 'subscribe'> {
   stop(): void;
 }
 
-export interface SubscriptionsPorts {
+export interface SubscriptionsPorts extends ActorPorts {
   readonly directory: Directory;
   readonly readers: ShardReaders;
   readonly schemas: SchemaCache;
   readonly clusterEvents: ClusterEvents;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly inspector: Inspector;
   readonly config: () => ClusterConfig;
   readonly queries: () => QueryPool;
 }

@@ -7,10 +7,8 @@ import { limits } from '../../../core/base/limits.ts';
 import { DAY_MS } from '../../../core/base/text/units.ts';
 import { consume } from '../../../streams/channel.ts';
 import { backoffDelay } from '../../../streams/time/backoff.ts';
-import { type Clock, type Timer, timeRange } from '../../../streams/time/clock.ts';
-import type { Inspector } from '../../../streams/charts/inspector.ts';
+import { type Timer, timeRange } from '../../../streams/time/clock.ts';
 import { unlessBusy } from '../../../streams/time/poll.ts';
-import type { Random } from '../../../streams/random.ts';
 import { repeat } from '../../../streams/time/repeat.ts';
 import type { Directory } from '../../cluster/shard/directory.ts';
 import type { ShardReaders } from '../../cluster/shard/shard-readers.ts';
@@ -23,6 +21,7 @@ import { HISTORY_LEVELS, type HistoryStore } from './history-store.ts';
 import { copyPartOf } from './part-copy.ts';
 import { createReadyReplicas } from './ready-replicas.ts';
 import { createShardHistory, type ShardHistory } from './shard-history.ts';
+import type { ActorPorts } from '../../../streams/actor-ports.ts';
 
 export interface HistoryFigures {
   /** True if the last attempt to write, merge or remove a file has failed. */
@@ -73,7 +72,7 @@ export interface BrokerHistory extends HistoryQueries {
   stop(): void;
 }
 
-export interface BrokerHistoryPorts {
+export interface BrokerHistoryPorts extends ActorPorts {
   readonly directory: Pick<
     Directory,
     | 'self'
@@ -91,9 +90,6 @@ export interface BrokerHistoryPorts {
   readonly store: HistoryStore;
   /** True if the layout gives this broker a replica of the shard. */
   readonly isPlanned: (shard: ShardId) => boolean;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly inspector: Inspector;
   readonly warn: (message: string) => void;
 }
 

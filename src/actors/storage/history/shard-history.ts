@@ -15,9 +15,7 @@ import type { LogIndex, Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { type PartWriterEffect, partWriterMachine } from '../../../machines/part-writer.ts';
 import { backoffDelay } from '../../../streams/time/backoff.ts';
-import type { Clock, Timer } from '../../../streams/time/clock.ts';
-import type { Inspector } from '../../../streams/charts/inspector.ts';
-import type { Random } from '../../../streams/random.ts';
+import type { Timer } from '../../../streams/time/clock.ts';
 import { runMachine } from '../../../streams/charts/run-machine.ts';
 import { type Pace, runPaced } from '../../../streams/run-work.ts';
 import type { ShardReaders } from '../../cluster/shard/shard-readers.ts';
@@ -26,8 +24,9 @@ import type { HistoryStore, PartCopy } from './history-store.ts';
 import { rowsOfPart } from './log-rows.ts';
 import type { WantedPart } from './part-copy.ts';
 import type { Unstored } from './rows-in-memory.ts';
+import type { ActorPorts } from '../../../streams/actor-ports.ts';
 
-export interface ShardHistoryPorts {
+export interface ShardHistoryPorts extends ActorPorts {
   readonly id: string;
   readonly shard: Shard;
   readonly readers: ShardReaders;
@@ -38,9 +37,6 @@ export interface ShardHistoryPorts {
   readonly copyPart: (part: WantedPart) => Promise<PartCopy | null>;
   /** Runs a write after those that were queued before. */
   readonly queueWrite: <T>(write: () => Promise<T>) => Promise<T>;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly inspector: Inspector;
   readonly warn: (message: string) => void;
 }
 

@@ -1,9 +1,6 @@
 // Connects a broker to Redis. Writes the rows of the shards that the broker leads, answers queries if so configured, and reports the status.
 import type { HostId, LogIndex, ShardId } from '../../../core/base/ids.ts';
 import { storageName } from '../../../core/base/net/storage-url.ts';
-import type { Clock } from '../../../streams/time/clock.ts';
-import type { Inspector } from '../../../streams/charts/inspector.ts';
-import type { Random } from '../../../streams/random.ts';
 import type { StorageStatus } from '../../base/api/admin-service.ts';
 import { repeat } from '../../../streams/time/repeat.ts';
 import type { Directory } from '../../cluster/shard/directory.ts';
@@ -12,16 +9,14 @@ import type { Redis } from './open-redis.ts';
 import type { PoolFigures } from './pool.ts';
 import { createRowWriters } from './row-writers.ts';
 import { createRedisReads, type RedisReads } from './redis-reads.ts';
+import type { ActorPorts } from '../../../streams/actor-ports.ts';
 
-export interface BrokerStoragePorts {
+export interface BrokerStoragePorts extends ActorPorts {
   /** Null if there is no additional storage. */
   readonly redis: Redis | null;
   readonly log: { readonly full: boolean };
   readonly directory: Directory;
   readonly readers: ShardReaders;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly inspector: Inspector;
   readonly warn: (message: string) => void;
 }
 

@@ -3,22 +3,18 @@ import type { Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import type { RedisMode } from '../../../core/base/net/storage-url.ts';
 import { type RedisConnectionEffect, redisConnectionMachine } from '../../../machines/redis-connection.ts';
-import type { Clock, Timer } from '../../../streams/time/clock.ts';
-import type { Inspector } from '../../../streams/charts/inspector.ts';
+import type { Timer } from '../../../streams/time/clock.ts';
 import { statePaths } from '../../../streams/charts/transition.ts';
-import type { Random } from '../../../streams/random.ts';
 import { backoffDelay } from '../../../streams/time/backoff.ts';
 import { runMachine } from '../../../streams/charts/run-machine.ts';
 import { type ReplyCallback, type OpenRedisLink, type RedisCommand, type RedisLink, redisCommand } from './link.ts';
+import type { ActorPorts } from '../../../streams/actor-ports.ts';
 
-export interface ConnectionPorts {
+export interface ConnectionPorts extends ActorPorts {
   /** The name in the inspector, and in the client list of Redis. */
   readonly id: string;
   readonly mode: RedisMode;
   readonly open: (events: Parameters<OpenRedisLink>[2]) => RedisLink;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly inspector: Inspector;
   /** Called when the state or its reason has changed. */
   readonly changed: () => void;
   /** Called after each command, with its duration. */

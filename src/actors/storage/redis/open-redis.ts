@@ -1,8 +1,5 @@
 // Opens a RowStore in Redis, with connections to the primary and, if there are any, to the replicas.
 import type { RedisStorage } from '../../../core/base/net/storage-url.ts';
-import type { Clock } from '../../../streams/time/clock.ts';
-import type { Inspector } from '../../../streams/charts/inspector.ts';
-import type { Random } from '../../../streams/random.ts';
 import type { OpenRedisLink } from './link.ts';
 import { redisLayout } from './layout.ts';
 import { type MemoryWatch, watchMemory } from './memory-watch.ts';
@@ -11,15 +8,13 @@ import { createRedisStore } from './redis-store.ts';
 import { createResultCache, type ResultCache } from './result-cache.ts';
 import type { RowStore } from './row-store.ts';
 import { createPublishedAggregates, type PublishedAggregates } from './published-aggregates.ts';
+import type { ActorPorts } from '../../../streams/actor-ports.ts';
 
-export interface RedisPorts {
+export interface RedisPorts extends ActorPorts {
   readonly storage: RedisStorage;
   readonly links: OpenRedisLink;
   /** The id of the first connection in the inspector: `BROKER/storage`. */
   readonly id: string;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly inspector: Inspector;
   readonly warn: (message: string) => void;
   /** Called when the state of a connection to the primary has changed. */
   readonly changed?: () => void;

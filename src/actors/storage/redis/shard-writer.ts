@@ -15,9 +15,7 @@ import { isOwnHost } from '../../../core/data/model/own-hosts.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { sizeText } from '../../../core/base/text/units.ts';
 import type { Work } from '../../../core/base/work.ts';
-import { type Clock, type Timer, timeRange } from '../../../streams/time/clock.ts';
-import type { Inspector } from '../../../streams/charts/inspector.ts';
-import type { Random } from '../../../streams/random.ts';
+import { type Timer, timeRange } from '../../../streams/time/clock.ts';
 import { runWork } from '../../../streams/run-work.ts';
 import { runRowWriter } from '../../cluster/shard/run-row-writer.ts';
 import type { ShardReader } from '../../cluster/shard/shard-reader.ts';
@@ -26,10 +24,11 @@ import type { LedShardWriter } from '../../cluster/shard/shard-writers.ts';
 import { lastSeenOf, type Shard } from '../../cluster/shard/shard.ts';
 import { HostDraft } from './host-draft.ts';
 import type { RowEncoder } from './row-json.ts';
-import { type RefusedWrite, type RowPosition, type RowStore, type HostWrite } from './row-store.ts';
+import type { HostWrite, RefusedWrite, RowPosition, RowStore } from './row-store.ts';
 import { blockedHost, withUnknownIndex, type WrittenHost, writtenUpTo } from './written-host.ts';
+import type { ActorPorts } from '../../../streams/actor-ports.ts';
 
-export interface ShardWriterPorts {
+export interface ShardWriterPorts extends ActorPorts {
   readonly id: string;
   readonly cluster: ClusterId;
   readonly shard: Shard;
@@ -37,9 +36,6 @@ export interface ShardWriterPorts {
   readonly store: RowStore;
   readonly ttlMs: Millis;
   readonly encoder: RowEncoder;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly inspector: Inspector;
   readonly warn: (message: string) => void;
 }
 

@@ -5,12 +5,11 @@ import { limits } from '../../../../core/base/limits.ts';
 import { type OnDemandProcessEffect, onDemandProcessMachine } from '../../../../machines/on-demand-process.ts';
 import { doing } from '../../../../streams/activity.ts';
 import { backoffDelay } from '../../../../streams/time/backoff.ts';
-import type { Clock, Timer } from '../../../../streams/time/clock.ts';
-import type { Inspector } from '../../../../streams/charts/inspector.ts';
-import type { Random } from '../../../../streams/random.ts';
+import type { Timer } from '../../../../streams/time/clock.ts';
 import { runMachine } from '../../../../streams/charts/run-machine.ts';
 import { type EngineAnswer, type EngineCall, errorFromMessage } from './engine-messages.ts';
 import type { HistoryEngine } from './history-engine.ts';
+import type { ActorPorts } from '../../../../streams/actor-ports.ts';
 
 export interface EngineProcess {
   send(call: EngineCall): void;
@@ -24,12 +23,9 @@ export interface EngineProcesses {
   spawn(on: { ready(): void; answer(answer: EngineAnswer): void; exited(reason: string): void }): EngineProcess;
 }
 
-export interface EngineClientPorts {
+export interface EngineClientPorts extends ActorPorts {
   readonly id: string;
   readonly processes: EngineProcesses;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly inspector: Inspector;
   readonly warn: (message: string) => void;
 }
 
