@@ -14,6 +14,7 @@ import { promqlLabel } from '../data/prometheus/names.ts';
 import type { vedette } from '../data/proto/proto.ts';
 import { type Waited, waitedFromProto } from '../host/waits/waited.ts';
 import { DEFAULT_SEVERITY } from './rules/rule.ts';
+import type { Labels } from '../data/model/labels.ts';
 
 export type AlertState = 'pending' | 'firing' | 'recovering' | 'silenced' | 'ended';
 
@@ -70,15 +71,15 @@ export interface Alert {
   /** The reason why it ends although its problem lasts, such as `anna has accepted this as normal`. Needs the format `release-0.6`. */
   readonly endNote?: string;
   /** The labels of the series, with `instance`. Empty for a rule with `metric` and one alert for each host. */
-  readonly labels: Readonly<Record<string, string>>;
+  readonly labels: Labels;
   /** If the alert stands for a whole host: its failing series (failing-series.ts). */
   readonly series?: string[];
   /** The receivers that must be notified, even if the alert ends before they can be reached. Empty while it is pending or silenced. */
   readonly to: string[];
   /** The labels of the host. They are recorded, because a new leader may not know them at first. */
-  readonly hostLabels: Readonly<Record<string, string>>;
+  readonly hostLabels: Labels;
   /** The labels of its failing series that `labels` lacks, with all their values (core/data/model/labels.ts). */
-  readonly seriesLabels?: Readonly<Record<string, string>>;
+  readonly seriesLabels?: Labels;
   /** A built-in alert waits after the end of one that stood in for it (stand-ins.ts). */
   readonly waitsUntilMs?: Millis;
   /** Missing if it has none. */

@@ -5,7 +5,7 @@ import type { PartialGroup } from './partial.ts';
 import type { ReduceRequest } from './request.ts';
 import { encodeSeries } from './series-group.ts';
 import type { SeriesDefinition } from '../model/frame.ts';
-import { findLabel, matchValues } from '../model/labels.ts';
+import { findLabel, type Labels, matchValues } from '../model/labels.ts';
 import { each, type Work } from '../../base/work.ts';
 
 /** One value for each name that the request groups by (`by`); undefined if the host or series does not have it. */
@@ -27,7 +27,7 @@ const NOT_LABELS: readonly string[] = ['host', 'metric', 'series'];
 export const usesLabels = ({ by, labels }: ReduceRequest): boolean =>
   Object.keys(labels).length > 0 || by.some((name) => !NOT_LABELS.includes(name));
 
-export const hostKey = (by: readonly string[], host: string, labels: Readonly<Record<string, string>> = {}): Key =>
+export const hostKey = (by: readonly string[], host: string, labels: Labels = {}): Key =>
   by.map((name) =>
     name === 'host' ? host : ['metric', 'series'].includes(name) ? undefined : findLabel(labels, name),
   );

@@ -4,6 +4,7 @@ import { cached } from '../../base/cached.ts';
 import { invalidArgument } from '../../base/errors.ts';
 import type { SeriesDefinition } from './frame.ts';
 import { each, type Work } from '../../base/work.ts';
+import type { Labels } from './labels.ts';
 
 const METRIC_NAME = /^[A-Za-z_:][A-Za-z0-9_.:/-]{0,199}$/;
 const LABEL_NAME = /^[A-Za-z_][A-Za-z0-9_.:/-]{0,199}$/;
@@ -18,10 +19,10 @@ export const isLabelName = (name: string): boolean => LABEL_NAME.test(name) && n
  * back unchanged. Its series have this label, which PromQL does not show. Their names may be any text. Stored data depends on it.
  */
 export const VERBATIM = '__utf8__';
-export const isVerbatim = (labels: Readonly<Record<string, string>>): boolean => labels[VERBATIM] === 'true';
+export const isVerbatim = (labels: Labels): boolean => labels[VERBATIM] === 'true';
 
 /** The value of a label; undefined if it is missing. Labels may be called `constructor`, which every object inherits. */
-export const labelOf = (labels: Readonly<Record<string, string>>, name: string): string | undefined =>
+export const labelOf = (labels: Labels, name: string): string | undefined =>
   Object.hasOwn(labels, name) ? labels[name] : undefined;
 
 /**
@@ -228,7 +229,7 @@ export function labelsFrom(
   return Object.fromEntries(labels);
 }
 
-export const sortedLabels = (labels: Readonly<Record<string, string>>): Record<string, string> =>
+export const sortedLabels = (labels: Labels): Record<string, string> =>
   Object.fromEntries(Object.entries(labels).sort(([a], [b]) => (a < b ? -1 : 1)));
 
 export function sameLabels(a: Readonly<Record<string, string>>, b: Readonly<Record<string, string>>): boolean {

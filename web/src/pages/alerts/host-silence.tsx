@@ -1,6 +1,6 @@
 // For the page of a host: until when it is silenced, and the buttons that begin and end a silence.
 import { createSignal, For, Show } from 'solid-js';
-import { findLabel, matchValues } from '../../../../src/core/data/model/labels.ts';
+import { findLabel, type Labels, matchValues } from '../../../../src/core/data/model/labels.ts';
 import { compileGlob } from '../../../../src/core/data/model/names.ts';
 import { link } from '../../frame/address.ts';
 import { messageOf, request } from '../../parts/api.ts';
@@ -20,7 +20,7 @@ const SOON_MS = 24 * 3_600_000;
 
 const matches = (glob: string, text: string): boolean => compileGlob(glob)(text);
 
-export function HostSilence(props: { hostId: string; labels: Readonly<Record<string, string>> }) {
+export function HostSilence(props: { hostId: string; labels: Labels }) {
   const [silences, setSilences] = createSignal<readonly Silence[]>([]);
   const [isOpen, setOpen] = createSignal(false);
   const { load } = createLoader(
