@@ -16,6 +16,7 @@ import { createEditor } from './editor.tsx';
 import { PanelGrid } from './panel-grid.tsx';
 import { createStored, type Dashboard, fetchDashboard, type Stored } from './stored.ts';
 import { VariableBar } from './variable-bar.tsx';
+import { Problem } from '../../parts/problem.tsx';
 
 export function DashboardView(props: { id: string }) {
   const stored = createStored(() => fetchDashboard(props.id));
@@ -29,11 +30,7 @@ export function DashboardView(props: { id: string }) {
           </p>
         </section>
       </Show>
-      <Show when={!stored.isMissing() && stored.problem()}>
-        <p class="notice" role="alert">
-          {stored.problem()}
-        </p>
-      </Show>
+      <Problem text={stored.isMissing() ? null : stored.problem()} />
       {/* A view has one default window, so a new window needs a new view. */}
       <Show when={stored.answer()?.window} keyed>
         {(_window) => (

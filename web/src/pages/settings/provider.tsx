@@ -71,6 +71,8 @@ function Way<Settings extends Json<'Provider' | 'ProxyLogin'>>(props: {
     void load();
   }
 
+  const problem = () => failure() ?? error() ?? settings()?.incompleteReason ?? settings()?.warnings?.join('. ');
+
   const rowsOf = (shown: Settings) => [
     ...Object.entries(props.facts(shown)),
     [
@@ -85,13 +87,7 @@ function Way<Settings extends Json<'Provider' | 'ProxyLogin'>>(props: {
     <section class="card sign-on" aria-label={props.title}>
       <h2>{props.title}</h2>
       <p class="muted">{props.children}</p>
-      <Problem
-        text={
-          (failure() ?? error() ?? settings()?.incompleteReason ?? settings()?.warnings?.join('. '))
-            ? messageOf(failure() ?? error() ?? settings()?.incompleteReason ?? settings()?.warnings?.join('. '))
-            : null
-        }
-      />
+      <Problem text={problem() ? messageOf(problem()) : null} />
       <Show when={settings()}>
         {(shown) => (
           <dl>

@@ -72,6 +72,8 @@ export function TokenList({ kind }: { kind: Kind }) {
     SHOWN,
   );
 
+  const problem = () => failure() ?? loader.error() ?? answer.incompleteReason;
+
   async function revoke({ id, name }: Token): Promise<void> {
     const effect = id === ownToken()?.id ? 'You are using it, and will be logged out.' : 'It stops working at once.';
     if (!confirm(`Revoke the ${kind} “${name || id}”? ${effect}`)) return;
@@ -97,13 +99,7 @@ export function TokenList({ kind }: { kind: Kind }) {
           </button>
         </Show>
       </div>
-      <Problem
-        text={
-          (failure() ?? loader.error() ?? answer.incompleteReason)
-            ? messageOf(failure() ?? loader.error() ?? answer.incompleteReason)
-            : null
-        }
-      />
+      <Problem text={problem() ? messageOf(problem()) : null} />
       <Show when={created()}>
         {(made) => (
           <section class="card new-secret" role="status">
