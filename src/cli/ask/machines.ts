@@ -16,6 +16,7 @@ import { type Paint, paintFor } from '../common/print/paint.ts';
 import { jsonLine, printableValue } from '../common/print/printable.ts';
 import { hint } from '../common/process/process.ts';
 import { SUMMARIES } from '../summaries.ts';
+import { print } from '../common/print/output.ts';
 
 export const machinesCommand: Command = {
   name: 'machines',
@@ -32,8 +33,6 @@ export const machinesCommand: Command = {
 };
 
 const paint = paintFor(process.stdout);
-const print = (text: string) => process.stdout.write(text);
-
 async function runMachines(values: Values): Promise<number> {
   const [id, extra] = values.words;
   if (extra !== undefined)

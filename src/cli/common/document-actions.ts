@@ -1,12 +1,12 @@
 // The actions `list`, `export`, `check`, `apply` and `delete` of a command, for any kind of document.
 import { contentOf, type Fields, type ServedKind } from '../../core/features/control/document-kind.ts';
 import { invalidArgument } from '../../core/base/errors.ts';
-import { print, printAnswer } from './print/output.ts';
+import { print, succeed } from './print/output.ts';
 import { runSteps } from './apply-steps.ts';
 import { type AskBrokers, findBrokers } from './ask-brokers.ts';
 import type { Values } from './flags.ts';
 import { type EntryFormat, validEntries } from './files/named-entries.ts';
-import { jsonLine, printable } from './print/printable.ts';
+import { jsonLine } from './print/printable.ts';
 import { hint } from './process/process.ts';
 import {
   askAbout,
@@ -106,8 +106,7 @@ export function documentActions<Item>(format: EntryFormat, { show, isSummary }: 
       if (name === undefined || extra !== undefined)
         throw invalidArgument('words', `${command} delete takes one name; put a name with spaces in quotes`);
       const answer = await askAbout(await findBrokers(values), kind, 'DELETE', checkWord(name));
-      printAnswer(values, answer, `${printable(name)} is deleted\n`);
-      return 0;
+      return succeed(values, answer, `${name} is deleted`);
     },
   };
 }

@@ -4,7 +4,7 @@ import { checkName } from '../../core/alerts/rules/rule.ts';
 import { invalidArgument, VedetteError } from '../../core/base/errors.ts';
 import { statusPageKind } from '../../core/features/status-pages/status-page.ts';
 import { shortList } from '../../core/base/text/units.ts';
-import { print, printAnswer, timeText } from '../common/print/output.ts';
+import { print, succeed, timeText } from '../common/print/output.ts';
 import { brokersFlag } from '../common/ask-cluster.ts';
 import { runAction } from '../common/actions.ts';
 import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
@@ -12,7 +12,6 @@ import { credentialFlags } from '../common/connect.ts';
 import { documentActions } from '../common/document-actions.ts';
 import { type Command, JSON_FLAG, type Values } from '../common/flags.ts';
 import { type EntryFormat, formatOf } from '../common/files/named-entries.ts';
-import { printable } from '../common/print/printable.ts';
 import { warnAbout } from '../common/print/print-documents.ts';
 import { cell, table } from '../common/print/table.ts';
 import { parseTime } from '../common/time-range.ts';
@@ -28,11 +27,6 @@ const format: EntryFormat = {
 };
 
 const usage = (words: string) => invalidArgument('words', `write vedette status-pages ${words}`);
-
-function done(values: Values, answer: object, line: string): number {
-  printAnswer(values, answer, `${printable(line)}\n`);
-  return 0;
-}
 
 function show(pages: readonly Json<'StatusPage'>[]): void {
   if (pages.length === 0)
@@ -81,7 +75,7 @@ async function add(values: Values, [name, ...pairs]: Words): Promise<number> {
     throw new VedetteError('ALREADY_EXISTS', `there is already a status page ${name}; change it with export and apply`);
   const page = await ask('PUT /api/v1/status-pages/{name}', { params: { name: checkName(name) }, body });
   warnAbout(name, page.warnings);
-  return done(values, page, `${name} is public, at /status/${name} on the dashboard`);
+  return succeed(values, page, `${name} is public, at /status/${name} on the dashboard`);
 }
 
 async function note(values: Values, [name, text, extra]: Words): Promise<number> {
@@ -95,7 +89,7 @@ async function note(values: Values, [name, text, extra]: Words): Promise<number>
   };
   const ask = await findBrokers(values);
   const saved = await ask('POST /api/v1/status-pages/{name}/notes', { params: { name: checkName(name) }, body });
-  return done(values, saved, `the note ${saved.id} is public`);
+  return succeed(values, saved, `the note ${saved.id} is public`);
 }
 
 const changeNote =
@@ -107,7 +101,7 @@ const changeNote =
         ? 'POST /api/v1/status-pages/{name}/notes/{id}/end'
         : 'DELETE /api/v1/status-pages/{name}/notes/{id}';
     const ask = await findBrokers(values);
-    return done(values, await ask(key, { params: { name: checkName(name), id } }), `the note ${id} is ${outcome}`);
+    return succeed(values, await ask(key, { params: { name: checkName(name), id } }), `the note ${id} is ${outcome}`);
   };
 
 export const statusPagesCommand: Command = {

@@ -6,7 +6,7 @@ import { type Command, JSON_FLAG } from '../../common/flags.ts';
 import { hint } from '../../common/process/process.ts';
 import { cell, table } from '../../common/print/table.ts';
 import { SUMMARIES } from '../../summaries.ts';
-import { printAnswer } from '../../common/print/output.ts';
+import { printAnswer, timeText } from '../../common/print/output.ts';
 
 export const auditCommand: Command = {
   name: 'audit',
@@ -19,11 +19,7 @@ export const auditCommand: Command = {
   async run(values) {
     const ask = await findBrokers(values);
     const answer = await ask('GET /api/v1/audit');
-    const rows = answer.changes.map(({ atMs, who, what }) => [
-      cell(new Date(atMs).toLocaleString('sv')),
-      cell(who),
-      cell(what),
-    ]);
+    const rows = answer.changes.map(({ atMs, who, what }) => [cell(timeText(atMs)), cell(who), cell(what)]);
     const text = rows.length === 0 ? 'There are no changes yet.\n' : table(['when', 'who', 'what'], rows);
     printAnswer(values, answer, text);
     if (answer.complete === false) hint(`warning: ${answer.incompleteReason}`);

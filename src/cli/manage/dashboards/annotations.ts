@@ -3,7 +3,7 @@ import { invalidArgument } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { splitSelectors } from '../../../core/data/model/names.ts';
 import { shortList } from '../../../core/base/text/units.ts';
-import { print, printAnswer, timeText } from '../../common/print/output.ts';
+import { print, printAnswer, succeed, timeText } from '../../common/print/output.ts';
 import { brokersFlag } from '../../common/ask-cluster.ts';
 import { runAction } from '../../common/actions.ts';
 import { findBrokers } from '../../common/ask-brokers.ts';
@@ -98,6 +98,5 @@ async function remove(values: Values, [id, extra]: readonly string[]): Promise<n
   if (id === undefined || extra !== undefined)
     throw invalidArgument('words', 'vedette annotations delete takes one id; vedette annotations lists them');
   const answer = await (await findBrokers(values))('DELETE /api/v1/annotations/{id}', { params: { id } });
-  printAnswer(values, answer, `the annotation ${printable(id)} is deleted\n`);
-  return 0;
+  return succeed(values, answer, `the annotation ${id} is deleted`);
 }

@@ -4,7 +4,7 @@ import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
 import { matchNames } from '../../../core/data/model/names.ts';
 import { type Covered, gapsOf, namesOfServices } from '../../../core/host/services/coverage.ts';
 import { shortList } from '../../../core/base/text/units.ts';
-import { print, printAnswer } from '../../common/print/output.ts';
+import { print, succeed } from '../../common/print/output.ts';
 import { brokersFlag } from '../../common/ask-cluster.ts';
 import { runAction } from '../../common/actions.ts';
 import { findBrokers } from '../../common/ask-brokers.ts';
@@ -48,18 +48,13 @@ async function choose(values: Values, [host, word, extra]: Words) {
   throw notFound(`${host} has no service ${JSON.stringify(word)}; it has ${known}`, coverage);
 }
 
-function done(values: Values, answer: object, line: string): number {
-  printAnswer(values, answer, `${printable(line)}\n`);
-  return 0;
-}
-
 async function list(values: Values, [pattern, extra]: Words): Promise<number> {
   if (extra !== undefined) throw invalidArgument('words', 'write vedette services list [HOST]');
   const coverage = await fetchCoverage(await findBrokers(values));
   const { lacking } = coverage;
   const services = pattern === undefined ? coverage.services : onHosts(coverage, pattern);
   if (values.switch('json'))
-    return done(values, { services, complete: lacking === '', ...(lacking && { incompleteReason: lacking }) }, '');
+    return succeed(values, { services, complete: lacking === '', ...(lacking && { incompleteReason: lacking }) }, '');
   const rows = services.map(({ host, name, port, health, watch }) => [
     cell(host),
     cell(name),
@@ -84,7 +79,7 @@ async function forget(values: Values, words: Words): Promise<number> {
   }
   const { host, name, port } = service;
   const answer = await ask('POST /api/v1/services/forget', { body: { host, name, port } });
-  return done(values, answer, `${namesOfServices(chosen)} is forgotten. If it comes back, it is watched again`);
+  return succeed(values, answer, `${namesOfServices(chosen)} is forgotten. If it comes back, it is watched again`);
 }
 
 async function dismiss(values: Values, words: Words): Promise<number> {
@@ -93,7 +88,7 @@ async function dismiss(values: Values, words: Words): Promise<number> {
   const services = chosen.map(({ host, name, port }) => ({ host, name, port }));
   const answer = await ask('POST /api/v1/services/dismissals', { body: { services, dismissed } });
   const names = namesOfServices(chosen.filter(({ watch }) => !dismissed || watch !== 'full'));
-  return done(values, answer, dismissed ? `Dismissed: ${names}. --undo takes that back` : `Not dismissed: ${names}`);
+  return succeed(values, answer, dismissed ? `Dismissed: ${names}. --undo takes that back` : `Not dismissed: ${names}`);
 }
 
 /** Loaded on demand, because it brings the readers of the agent with it. */
