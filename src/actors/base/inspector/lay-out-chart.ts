@@ -5,6 +5,7 @@
 import type { ElkExtendedEdge, ElkNode, LayoutOptions } from 'elkjs/lib/elk-api.js';
 import { type Arrow, type Box, boxesIn, type Chart } from './chart.ts';
 import { arrowLines, LABEL_PX, LINE_PX, NAME_PX, nameLines, widest } from './chart-labels.ts';
+import { cached } from '../../../core/base/cached.ts';
 
 export interface Point {
   readonly x: number;
@@ -156,13 +157,10 @@ function isCrossed(outer: Box, { arrows }: Chart): boolean {
 function longestPath(forward: readonly Arrow[]): ReadonlySet<Arrow> {
   const paths = new Map<string, readonly Arrow[]>();
   const longest = (all: readonly (readonly Arrow[])[]) => all.reduce((a, b) => (b.length > a.length ? b : a), []);
-  const pathFrom = (id: string): readonly Arrow[] => {
-    const cached = paths.get(id);
-    if (cached !== undefined) return cached;
-    const path = longest(forward.filter(({ from }) => from === id).map((arrow) => [arrow, ...pathFrom(arrow.to)]));
-    paths.set(id, path);
-    return path;
-  };
+  const pathFrom = (id: string): readonly Arrow[] =>
+    cached(paths, id, () =>
+      longest(forward.filter(({ from }) => from === id).map((arrow) => [arrow, ...pathFrom(arrow.to)])),
+    );
   return new Set(longest(forward.map(({ from }) => pathFrom(from))));
 }
 
