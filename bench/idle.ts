@@ -46,7 +46,7 @@ const children = [
 
 report.progress('warming up');
 await sleep(500 * flags.seconds);
-counted.begin();
+counted.begin(netdata);
 const costs = await measure();
 const costOf = (...processes: ChildProcess[]) => sumOf(processes.flatMap((child) => costs.get(child) ?? []));
 

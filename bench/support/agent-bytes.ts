@@ -1,17 +1,18 @@
-// Counts the bytes of an agent that runs as an installed one does: its TCP payload, through a relay, and what a disk writes for it, on a file system of its own.
+// Measures an agent that runs as an installed one does: its processor time, its TCP payload, through a relay, and what a disk writes for it, on a
+// file system of its own.
 import { type ChildProcess, execFile, execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, realpathSync, truncateSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { createTls, freePorts, launcher } from '../agents/tls.ts';
 import { sleep, start, stop } from './children.ts';
 import { now, type Report } from './figures.ts';
+import { footprintOf } from './process-usage.ts';
 import { runtimeVariable } from './real-agent.ts';
 
 export interface CountedAgent {
-  readonly process: ChildProcess;
   /** Begins the measurement. */
-  begin(): void;
-  /** Prints the bytes for a day, from those since `begin`. */
+  begin(netdata: ChildProcess | null): void;
+  /** Prints the processor time since `begin`, and the bytes for a day. */
   print(report: Report, name: string): void;
   stop(): Promise<void>;
 }
@@ -49,17 +50,31 @@ export async function startAgentWithBroker(directory: string): Promise<CountedAg
   };
   const disk = mountDisk(`${directory}/disk.img`, data);
   const agent = await run('agent', { brokers: relay.address, data, token, watch: 'all' }, 'reports to');
-  const read = () => ({ atMs: now(), network: relay.bytes(), disk: disk?.bytes() ?? 0 });
+  let peer: ChildProcess | null = null;
+  const read = () => ({
+    atMs: now(),
+    network: relay.bytes(),
+    disk: disk?.bytes() ?? 0,
+    cpuSeconds: footprintOf(agent.pid).cpuSeconds,
+    peerSeconds: peer === null ? 0 : footprintOf(peer.pid).cpuSeconds,
+  });
   let first = read();
   return {
-    process: agent,
-    begin: () => (first = read()),
+    begin(netdata) {
+      peer = netdata;
+      first = read();
+    },
     print(report, name) {
       const last = read();
       const row = (what: string, bytes: number) => {
         const perDay = (bytes * DAY_MS) / (last.atMs - first.atMs);
         report.row(`${name}, ${what}`, `${(perDay / 1e6).toFixed(0).padStart(7)} MB a day`, Math.round(perDay));
       };
+      const seconds = last.cpuSeconds - first.cpuSeconds;
+      const cores = (1000 * seconds) / (last.atMs - first.atMs);
+      const ratio = seconds / (last.peerSeconds - first.peerSeconds);
+      report.row(`${name} with --watch all`, `${(100 * cores).toFixed(2).padStart(7)} % of a core`, cores);
+      if (peer !== null) report.row(`${name} / Netdata, CPU`, ratio.toFixed(2).padStart(7), ratio);
       row('TCP payload', last.network - first.network);
       if (disk !== null) row('written to its disk', last.disk - first.disk);
       else report.row(`${name}, written to its disk`, 'needs root, mkfs.ext4 and a loop device', null);
