@@ -24,6 +24,8 @@ function createHost(root = '/nowhere') {
   const docker = createMemoryEngine(clock);
   const state = {
     saved: '',
+    /** The last save that was no routine. */
+    onDisk: '',
     boot: 'first',
     hasEngine: true,
     start: 'at boot' as EngineStart,
@@ -75,7 +77,10 @@ function createHost(root = '/nowhere') {
       startOf: () => state.start,
       fileOf: (runtime) => ({
         load: () => (runtime === 'docker' ? state.saved : ''),
-        save: (_, text) => void (state.saved = text),
+        save(_, text, isRoutine) {
+          state.saved = text;
+          if (!isRoutine) state.onDisk = text;
+        },
       }),
     });
     await watcher.listContainers();
@@ -365,6 +370,24 @@ test('a reboot is quiet, but a container that had failed stays so, and one that 
   await startAgent();
   await pass(60);
   assert.equal(problems(), ['blocked failed it cannot start', 'failed failed exit code 3']);
+});
+
+test('calm containers spare the disk, and a loss of power does not make an earlier stop a failure', async () => {
+  const { run, pass, told, stopAgent, startAgent, world, state } = await watchedHost();
+  const web = run('web', { labels: COMPOSE });
+  await pass(300);
+  web.stop();
+  await pass(240);
+  const { onDisk } = state;
+  await pass(240);
+  assert.is(state.onDisk, onDisk);
+  stopAgent();
+  state.saved = onDisk;
+  world.events = [];
+  state.boot = 'second';
+  await startAgent();
+  await pass(600);
+  assert.equal(told(), []);
 });
 
 test('a restart of the engine is quiet, also if its last events are lost, but not what it loses in a crash', async () => {
