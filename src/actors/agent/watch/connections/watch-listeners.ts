@@ -113,7 +113,8 @@ export function watchListeners(
       gone.update(now, missed);
       const outline = Array.from(states.values(), (one) => [
         missed.length,
-        one.history.length,
+        // A growing history is saved each time it doubles, which spares the disk.
+        Math.floor(Math.log2(one.history.length)),
         one.known.map(({ port }) => port),
         one.gone.map(({ failedAt }) => failedAt.length),
       ]).join();
