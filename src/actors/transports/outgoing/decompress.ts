@@ -1,6 +1,6 @@
 // Undoes the Content-Encoding of a response.
 import { pipeline, Readable, type Transform } from 'node:stream';
-import { constants, createBrotliDecompress, createInflateRaw, createUnzip } from 'node:zlib';
+import { constants, createBrotliDecompress, createInflateRaw, createUnzip, gunzipSync } from 'node:zlib';
 
 /** `lenient` ignores checksums, a missing end, and bytes after the end, as browsers do. Whoever stores the data must be `strict`. */
 type Care = 'strict' | 'lenient';
@@ -10,6 +10,8 @@ type Pieces = AsyncIterableIterator<Buffer>;
 const chunkSize = 64 * 1024;
 /** Each layer has its own buffers. */
 const LAYERS_MAX = 3;
+/** Up to this size, a body is decompressed in this thread, which takes a few milliseconds. */
+const AT_ONCE_BYTES_MAX = 1024 * 1024;
 const GZIP_FLAGS = { checksum: 2, extra: 4, name: 8, comment: 16 };
 
 /** The length of the header of gzip (RFC 1952) or zlib (RFC 1950), or 0 if there is none. It is beyond `start` if that is too short to tell. */
@@ -34,13 +36,32 @@ function decoderFor(encoding: string, start: Buffer, care: Care): [Transform, nu
   return [createInflateRaw({ chunkSize, ...(isLenient && { finishFlush: constants.Z_SYNC_FLUSH }) }), header];
 }
 
+/** True if the sender has flushed these bytes of gzip, and may now be silent for long. */
+const isFlushed = (bytes: Buffer): boolean => bytes.length >= 4 && bytes.readUInt32BE(bytes.length - 4) === 0xffff;
+
+/** A stream costs more than a small body itself. Returns null for a large or damaged body, which is left to a stream. */
+function gunzipAtOnce(body: Buffer): Buffer | null {
+  try {
+    const size = body.readUInt32LE(body.length - 4);
+    return size > AT_ONCE_BYTES_MAX ? null : gunzipSync(body, { chunkSize: size + 64, maxOutputLength: size });
+  } catch {
+    return null;
+  }
+}
+
 async function* undo(pieces: Pieces, encoding: string, care: Care): Pieces {
   let start = Buffer.alloc(0);
+  const waitsForEnd = () => care === 'strict' && start[0] === 0x1f && !isFlushed(start);
   do {
     const next = await pieces.next();
-    if (next.done === true) break;
+    if (next.done === true) {
+      const whole = waitsForEnd() ? gunzipAtOnce(start) : null;
+      if (whole === null) break;
+      yield whole;
+      return;
+    }
     start = Buffer.concat([start, next.value]);
-  } while (start.length < Math.min(chunkSize, headerLength(start)));
+  } while (start.length < chunkSize && (waitsForEnd() || start.length < headerLength(start)));
   if (start.length === 0) return;
   const [decoder, skipped] = decoderFor(encoding, start, care);
   decoder.write(start.subarray(skipped));
