@@ -46,8 +46,10 @@ const UNKNOWN: Outcome = { health: 'unknown', lastError: '', lastScrapeMs: 0, du
 /** A scrape that begins within this time of its turn gets the timestamp of its turn. */
 const slackOf = ({ intervalMs }: Target): Millis => Math.min(1_000, intervalMs / 2);
 
-function turnAfter({ key, intervalMs }: Target, time: Millis): Millis {
-  const offset = hash32(key) % intervalMs;
+function turnAfter({ key, intervalMs, rules }: ScrapedTarget, time: Millis): Millis {
+  // The many targets of --scrape-config take their turns in groups, so that the agent and its broker wake up less often.
+  const gridMs = rules === undefined ? 1 : Math.min(1_000, Math.floor(intervalMs / 10));
+  const offset = gridMs * Math.floor((hash32(key) % intervalMs) / gridMs);
   return offset + (Math.floor((time - offset) / intervalMs) + 1) * intervalMs;
 }
 
