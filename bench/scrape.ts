@@ -1,5 +1,6 @@
 // One agent scrapes many targets from a prometheus.yml, and sends the samples to a broker. With --peers, Prometheus scrapes the same targets from
-// the same file at the same time. This process serves the pages, with gzip, as exporters do.
+// the same file at the same time. This process serves the pages, with gzip, as exporters do. With --changing, so many series of each page
+// are replaced at each scrape.
 import { type ChildProcess, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
@@ -14,7 +15,7 @@ import { createReport, now } from './support/figures.ts';
 import { usageOf } from './support/process-usage.ts';
 import { startAgent } from './support/real-agent.ts';
 
-const flags = benchFlags('scrape', { seconds: 60, hosts: 300 });
+const flags = benchFlags('scrape', { seconds: 60, hosts: 300, changing: 0 });
 const PORT = 19_700;
 const INTERVAL_MS = 15_000;
 const [FAMILIES, SERIES_PER_FAMILY] = [200, 5];
@@ -31,7 +32,8 @@ function pageOf(round: number): Buffer {
     const lines = Array.from({ length: SERIES_PER_FAMILY }, (_, n) => {
       const [base, change] = [random.integer(0, 1e7), random.integer(0, 1) * random.integer(0, 1_000)];
       const value = isCounter ? (base + round * change) / 100 : (4_096 * (base + (round % 3) * change)).toExponential();
-      return `${name}{device="nvme${n}n1",mode="mode${family % 7}"} ${value}\n`;
+      const isChanging = n * FAMILIES + ((family * 37) % FAMILIES) < flags.changing;
+      return `${name}{device="nvme${n}n${isChanging ? round + 2 : 1}",mode="mode${family % 7}"} ${value}\n`;
     });
     return `# HELP ${name} A measure of one part of the machine.\n# TYPE ${name} ${isCounter ? 'counter' : 'gauge'}\n${lines.join('')}`;
   });
@@ -87,6 +89,7 @@ await sleep(2_000);
 
 const expected = (flags.hosts * FAMILIES * SERIES_PER_FAMILY * 1_000 * flags.seconds) / INTERVAL_MS;
 report.heading('', 'of a core   CPU at the start   peak memory   samples stored');
+const totals = { ours: { cores: 0, peakBytes: 0 }, peer: { cores: 0, peakBytes: 0 } };
 for (const [name, { api }] of measured) {
   const [warmSeconds, { cpuSeconds = 0, serverPeakBytes: peakBytes = 0 } = {}] = [
     before.get(name)?.cpuSeconds ?? 0,
@@ -101,6 +104,15 @@ for (const [name, { api }] of measured) {
     stored === null ? '' : `${(100 * stored).toFixed(1)} %`.padStart(14),
   ];
   report.row(name, columns.join('   '), { cores, warmSeconds, peakBytes, stored });
+  const total = name === 'Prometheus' ? totals.peer : totals.ours;
+  total.cores += cores;
+  total.peakBytes += peakBytes;
+}
+if (measured.has('Prometheus')) {
+  const cpu = totals.ours.cores / totals.peer.cores;
+  const memory = totals.ours.peakBytes / totals.peer.peakBytes;
+  const text = `${cpu.toFixed(2)} × the CPU, ${memory.toFixed(2)} × the memory`;
+  report.row('agent and broker, compared with Prometheus', text, { cpu, memory });
 }
 report.end();
 await stop(agent);

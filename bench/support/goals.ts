@@ -36,7 +36,7 @@ const GOALS: Readonly<Record<string, readonly string[]>> = {
   ],
   'fleet-files': ['10,000 hosts: at most 2 × the CPU of 256 for a sample, and 3 MB of rollups for a host and day'],
   series: ['200,000 series take at most 400 MB'],
-  scrape: ['the agent takes at most 3 × the CPU of Prometheus'],
+  scrape: ['agent and broker together take at most 2.0 × the CPU and 0.75 × the memory of Prometheus'],
   history: ['at most 15 ms for one series, 300 ms for a day of one metric, and 0.95 bytes a sample'],
   'many-series': ['every query is answered, and takes at most 2.5 × the CPU of VictoriaMetrics when repeated'],
   promql: ['every acknowledgement within 1 s, and no election'],

@@ -153,6 +153,9 @@ const OTHER_FLAGS: Flags = {
     help: 'containers, idle: another version to compare with, as an unpacked archive or a built checkout',
   },
 };
+const SCRAPE_FLAGS: Flags = {
+  changing: { value: 'N', help: 'scrape: series of each page that are replaced at each scrape (default 0)' },
+};
 const NODE_FLAGS: Flags = {
   interval: { value: 'S', help: 'node-metrics: time between two scrapes (default 15)' },
 };
@@ -165,7 +168,7 @@ const OWN_FLAGS: Readonly<Record<string, Flags>> = {
   'ingest-history': CLUSTER_FLAGS,
   exporters: { hosts: CLUSTER_FLAGS.hosts, shards: CLUSTER_FLAGS.shards, ...EXPORTER_FLAGS, ...DAY_FLAGS },
   series: { port: EXPORTER_FLAGS.port, ...SERIES_FLAGS },
-  scrape: { hosts: CLUSTER_FLAGS.hosts },
+  scrape: { hosts: CLUSTER_FLAGS.hosts, ...SCRAPE_FLAGS },
   import: {
     ...{ hosts: CLUSTER_FLAGS.hosts, shards: CLUSTER_FLAGS.shards, brokers: AGENT_FLAGS.brokers },
     ...{ hours: EXPORTER_FLAGS.hours, port: EXPORTER_FLAGS.port, keep: DAY_FLAGS.keep },
@@ -205,6 +208,7 @@ const SOME_FLAGS: Flags = {
   ...OUTAGE_FLAGS,
   ...QUIET_FLAGS,
   ...NODE_FLAGS,
+  ...SCRAPE_FLAGS,
 };
 
 export const benchCommand: Command = {
