@@ -78,7 +78,7 @@ export async function scrapeConfigOf(values: Values): Promise<Watch | null> {
   return (ports, changed) => {
     // bin/vedette starts an agent without optimized code, which is too slow for hundreds of targets. And V8 would collect the whole heap
     // each time it has grown by a tenth, although nearly all of it is known series.
-    setFlagsFromString('--opt --heap-growing-percent=100');
+    setFlagsFromString('--opt --heap-growing-percent=50');
     return watchConfig({ ...ports, ...file, fetchPage, resolveDns }, changed);
   };
 }

@@ -14,7 +14,7 @@ export const protocols = {
   blockIdleMs: 5 * 60_000,
   /** The interval at which a broker looks for such series. */
   sweepEveryMs: 60_000,
-  /** The memory for known series, enough for about a million. Further series are still stored, but their labels are read and logged each time. */
+  /** The memory for known series, enough for about a million; the shapes of agents' requests get at most a quarter. Further series are still stored, but their labels are read and logged each time. */
   cacheBytesMax: 512 * MIB,
   /** With a small heap, the known series take at most this share of it. So do the hosts and the new series of one request, or it gets the status 413. */
   heapShare: 0.25,

@@ -10,6 +10,8 @@ export const scrape = {
   linesMax: 2_000_000,
   /** Characters of one line; a longer one is left out. 64 labels of 4,096 characters fit, even if all of them are escaped. */
   lineSizeMax: 1 * MIB,
+  /** Characters of a page whose shape the agent keeps, so that it only has to read its numbers. A larger page costs more time and memory. */
+  shapeSizeMax: 8 * MIB,
   /** The labels of one line; a line with more is left out. */
   lineLabelsMax: 1_000,
   /** The labels of all series of a service, their characters, and their different names and values. Beyond this, lines with new series are left out. */

@@ -252,7 +252,7 @@ function endOfField(view: DataView, from: number, to: number): number {
   return to;
 }
 
-function hashOf(seed: number, view: DataView, from: number, to: number): number {
+export function hashOf(seed: number, view: DataView, from: number, to: number): number {
   let hash = seed ^ (to - from);
   let at = from;
   for (; at + 4 <= to; at += 4) hash = mix(hash ^ view.getInt32(at, true));

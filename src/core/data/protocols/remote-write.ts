@@ -9,6 +9,7 @@ import { sizeText } from '../../base/text/units.ts';
 import { SLICE, type Work } from '../../base/work.ts';
 import { readHistogram } from './native-histogram.ts';
 import { hostIdFrom } from './reported-series.ts';
+import { TIME_AT, TIME_END, valuePlaces } from './request-shape.ts';
 import { type SampleBatch, unitsToLearn } from './sample-batch.ts';
 import type { KnownSeries } from './series-blocks.ts';
 import { DELIMITED, FIXED64, MalformedMessage, tagOf, VARINT, WireReader } from './wire-reader.ts';
@@ -25,12 +26,22 @@ const TYPES: readonly PromqlType[] = ['unknown', 'counter', 'gauge', 'histogram'
 
 const { definitionBytesMax } = limits.series;
 const { seriesMax, histogramsMax, symbolsMax } = limits.protocols;
+/** A shape is read without a pause. */
+const SHAPE_BYTES_MAX = 256 * 1024;
 const TOO_LARGE = `the labels of a series are larger than ${sizeText(definitionBytesMax)}, the maximum`;
 /** Bytes that differ must not become the same text. */
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** @param message the decompressed body. @throws MalformedMessage, and the errors of `batch`. */
 export function* readRemoteWrite(message: Uint8Array, version: 1 | 2, batch: SampleBatch): Work<void> {
+  const scrape = version === 2 && message.length <= SHAPE_BYTES_MAX ? readScrape(message) : null;
+  const known = scrape && batch.findByShape(scrape.shape);
+  if (scrape && known) {
+    known.forEach((series, at) => batch.add(series, scrape.time, scrape.values[at] ?? Number.NaN));
+    yield 10 * known.length;
+    return;
+  }
+  const found: KnownSeries[] = [];
   const reader = new WireReader(message);
   const symbols = version === 1 ? null : yield* readSymbols(new WireReader(message));
   const labels = new SeriesFinder(message, symbols, batch);
@@ -42,6 +53,7 @@ export function* readRemoteWrite(message: Uint8Array, version: 1 | 2, batch: Sam
       const end = reader.endOfField(message.length);
       checkCount(++batch.seen.series, seriesMax, 'series');
       const series = labels.find(reader, end);
+      if (scrape !== null && typeof series !== 'string') found.push(series);
       units += labels.units;
       while (reader.at < end) {
         units += readSamples(reader, end, histogramTag, series, batch);
@@ -52,6 +64,30 @@ export function* readRemoteWrite(message: Uint8Array, version: 1 | 2, batch: Sam
     yield units;
     units = 0;
   }
+  if (scrape?.values.length === found.length) batch.noteShape(scrape.shape, found);
+}
+
+/** Parts a request into its shape and its samples. Returns null unless all have the same time, and none is a stale marker. */
+function readScrape(message: Uint8Array): { shape: DataView; time: number; values: number[] } | null {
+  const places = valuePlaces(message);
+  if (places?.[0] === undefined) return null;
+  const reader = new WireReader(message);
+  const { view } = reader;
+  const first = (reader.at = places[0] + TIME_AT);
+  const time = reader.varint(message.length);
+  const isUsual = (place: number): boolean =>
+    view.getInt32(place + TIME_AT) === view.getInt32(first) &&
+    view.getInt16(place + TIME_AT + 4) === view.getInt16(first + 4) &&
+    !isStale(view, place);
+  if (reader.at !== places[0] + TIME_END || !places.every(isUsual)) return null;
+  const shape = new DataView(new Uint8Array(message).buffer);
+  const values = places.map((place) => {
+    shape.setFloat64(place, 0);
+    shape.setFloat64(place + TIME_END - 8, 0);
+    const value = view.getFloat64(place, true);
+    return Number.isNaN(value) ? Number.NaN : value;
+  });
+  return { shape, time, values };
 }
 
 /**
@@ -82,6 +118,9 @@ function readSamples(
   return units;
 }
 
+const isStale = (view: DataView, at: number): boolean =>
+  view.getUint32(at, true) === STALE_LOW && view.getUint32(at + 4, true) === STALE_HIGH;
+
 function readSample(reader: WireReader, end: number, series: KnownSeries, batch: SampleBatch): void {
   const { view } = reader;
   let [time, value] = [0, 0];
@@ -90,9 +129,7 @@ function readSample(reader: WireReader, end: number, series: KnownSeries, batch:
     if (tag === SAMPLE_VALUE) {
       const at = reader.take(8, end);
       value = view.getFloat64(at, true);
-      if (Number.isNaN(value))
-        value =
-          view.getUint32(at, true) === STALE_LOW && view.getUint32(at + 4, true) === STALE_HIGH ? STALE : Number.NaN;
+      if (Number.isNaN(value)) value = isStale(view, at) ? STALE : Number.NaN;
     } else if (tag === SAMPLE_TIME) time = reader.varint(end);
     else reader.skip(tag, end);
   }

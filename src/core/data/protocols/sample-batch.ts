@@ -73,6 +73,8 @@ export class SampleBatch {
   #overflow: SeriesBlocks | null = null;
   #labelBytes = 0;
   #newBytes = 0;
+  /** True while a request with a shape has only new series. Its shape will find them, so their labels need no memory. */
+  #isFirstScrape = false;
 
   constructor(ports: SampleBatchPorts) {
     const { now, earliestMs = now, pastMaxMs, futureMaxMs } = ports.times;
@@ -88,7 +90,18 @@ export class SampleBatch {
   }
 
   findByLabels(view: DataView, from: number, to: number): KnownSeries | undefined {
-    return this.#ports.blocks.findByLabels(view, from, to);
+    const series = this.#ports.blocks.findByLabels(view, from, to);
+    if (series !== undefined) this.#isFirstScrape = false;
+    return series;
+  }
+
+  findByShape(shape: DataView): readonly KnownSeries[] | undefined {
+    this.#isFirstScrape = true;
+    return this.#ports.blocks.findByShape(shape);
+  }
+
+  noteShape(shape: DataView, all: readonly KnownSeries[]): void {
+    if (this.#overflow === null) this.#ports.blocks.noteShape(shape, all, this.#isFirstScrape);
   }
 
   /**
@@ -105,13 +118,14 @@ export class SampleBatch {
     const problem = problemWithSeries(definition);
     if (problem !== '') return problem;
     const hash = definitionHash(definition);
-    const series =
-      blocks.find(host, definition, hash) ?? (blocks.isFull ? undefined : this.#addTo(blocks, host, definition, hash));
+    const known = blocks.find(host, definition, hash);
+    if (known !== undefined) this.#isFirstScrape = false;
+    const series = known ?? (blocks.isFull ? undefined : this.#addTo(blocks, host, definition, hash));
     if (series === undefined) {
       this.#overflow ??= new SeriesBlocks(0);
       return this.#overflow.find(host, definition, hash) ?? this.#addTo(this.#overflow, host, definition, hash);
     }
-    if (labels !== undefined) blocks.noteLabels(...labels, series);
+    if (labels !== undefined && !this.#isFirstScrape) blocks.noteLabels(...labels, series);
     return series;
   }
 

@@ -4,6 +4,7 @@
 // Programs send the series of a host in parts that differ each time. A schema for each part would put all labels into the log again and again.
 //
 //   bytes of the labels ─▶ label cache ─▶ series ─▶ block and column
+//   shape of a request ──▶ all its series (request-shape.ts)
 //
 // Invariants
 //   1. A block only grows, and not after it has its schema. So a block and a column stay valid in a request that has paused, even if the
@@ -18,7 +19,7 @@ import { labelOf } from '../model/names.ts';
 import { DefinitionMap } from '../series/definition-map.ts';
 import { definitionHeapMax, DefinitionPool, type PooledDefinition } from '../series/definition-pool.ts';
 import type { Work } from '../../base/work.ts';
-import { LabelCache } from './label-cache.ts';
+import { hashOf, LabelCache } from './label-cache.ts';
 
 export interface Block {
   readonly host: HostId;
@@ -56,6 +57,9 @@ const IDLE_ROUNDS = Math.ceil(blockIdleMs / sweepEveryMs);
 const SERIES_BYTES = 120;
 /** Small blocks are joined once a host has this many. Joining fewer would write their labels to the log too often. */
 const SMALL_BLOCKS = 4;
+/** Shapes take at most this share of the memory. */
+const SHAPES_SHARE = 1 / 4;
+const SEEN_SHAPES_MAX = 50_000;
 
 const isSmall = ({ members, bytes }: Block): boolean => members.length < blockSeries / 16 && bytes < blockBytes / 16;
 
@@ -70,6 +74,10 @@ export function sealBlock(block: Block, intern: InternSchema): Schema {
 
 export class SeriesBlocks {
   readonly #labels: LabelCache<KnownSeries>;
+  readonly #shapes: LabelCache<readonly KnownSeries[]>;
+  /** The hashes of shapes that have come once. Many never come again. */
+  readonly #seenShapes = new Set<number>();
+  readonly #seed: number;
   readonly #hosts = new Map<HostId, HostBlocks>();
   readonly #definitions: DefinitionPool;
   readonly #bytesMax: number;
@@ -80,12 +88,19 @@ export class SeriesBlocks {
   constructor(seed: number, bytesMax: number = cacheBytesMax, definitions = new DefinitionPool()) {
     this.#definitions = definitions;
     this.#labels = new LabelCache(seed);
+    this.#shapes = new LabelCache(seed);
+    this.#seed = seed;
     this.#bytesMax = bytesMax;
   }
 
   /** The approximate memory. */
   get bytes(): number {
-    return this.#bytes + this.definitionBytes + this.#labels.bytes;
+    return this.#bytes + this.definitionBytes + this.#labels.bytes + this.#shapeBytes;
+  }
+
+  /** The lists of series take about as much as their keys. */
+  get #shapeBytes(): number {
+    return 2 * this.#shapes.bytes;
   }
 
   /** The part of `bytes` that is shared with the shards of this broker, if they have the same series. */
@@ -105,6 +120,22 @@ export class SeriesBlocks {
   /** @param series one that `find` or `add` has just returned. */
   noteLabels(view: DataView, from: number, to: number, series: KnownSeries): void {
     if (!this.isFull) this.#labels.add(view, from, to, this.#round, series);
+  }
+
+  findByShape(shape: DataView): readonly KnownSeries[] | undefined {
+    const all = this.#shapes.find(shape, 0, shape.byteLength, this.#round);
+    for (const series of all ?? []) series.round = this.#round;
+    return all;
+  }
+
+  /** Keeps a shape that has come before, or whose series are all new. @param all series that this cache has. */
+  noteShape(shape: DataView, all: readonly KnownSeries[], areNew: boolean): void {
+    if (this.isFull || this.#shapeBytes > SHAPES_SHARE * this.#bytesMax) return;
+    if (this.#seenShapes.size === SEEN_SHAPES_MAX) this.#seenShapes.clear();
+    const hash = hashOf(this.#seed, shape, 0, shape.byteLength);
+    if (!areNew && !this.#seenShapes.delete(hash)) return void this.#seenShapes.add(hash);
+    for (const series of all) series.round = this.#round;
+    this.#shapes.add(shape, 0, shape.byteLength, this.#round, all.slice());
   }
 
   /** @param hash the `definitionHash`. */
@@ -128,7 +159,8 @@ export class SeriesBlocks {
   /** Forgets idle series, and forms small or mostly ended blocks anew. Call it every `sweepEveryMs`, and not while it runs. */
   *sweep(): Work<void> {
     const oldest = this.#round++ - IDLE_ROUNDS + 1;
-    // The labels go first, so that none leads to a forgotten series.
+    // Shapes and labels go first, so that none leads to a forgotten series.
+    yield* this.#shapes.forgetBefore(oldest);
     yield* this.#labels.forgetBefore(oldest);
     for (const host of this.#hosts.values()) {
       const [ended, small]: [Block[], Block[]] = [[], []];

@@ -4,8 +4,8 @@
 //   --scrape-config ──────┤
 //   --services auto ──────┘
 //
-// The scrapes have their own queue, so they cannot push the host's rows out. A page is read in pieces and in turns (streams/run-work.ts), so it
-// is never in memory as a whole, and the agent samples on time. An agent without services does not load this folder.
+// The scrapes have their own queue, so they cannot push the host's rows out. A page is read in pieces and in turns (streams/run-work.ts), so a
+// large one is never in memory as a whole, and the agent samples on time. An agent without services does not load this folder.
 import { setMaxListeners } from 'node:events';
 import type { Millis } from '../../../../core/base/ids.ts';
 import { instanceName } from '../../../../core/base/instances.ts';

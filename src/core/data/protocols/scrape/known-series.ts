@@ -4,6 +4,7 @@ import { limits } from '../../../base/limits.ts';
 import type { PromqlType } from '../../prometheus/series.ts';
 import { sizeText } from '../../../base/text/units.ts';
 import { readSeries } from './exposition.ts';
+import type { Shaped } from './scrape.ts';
 
 /** A name or a value of a label. All series of a service share it. */
 export interface Word {
@@ -66,6 +67,11 @@ function boundText(text: string): string {
 }
 
 export class KnownSeries {
+  /** Stands for all series while their page keeps its shape. */
+  shaped: Shaped | null = null;
+  /** The scrapes in a row without a new series, and how many of them a shape needs. */
+  calm = 0;
+  calmNeeded = 0;
   readonly #added: ReadonlyMap<string, string>;
   readonly #byText = new Map<string, Series>();
   readonly #byKey = new Map<string, Series>();
@@ -88,6 +94,15 @@ export class KnownSeries {
 
   known(text: string): Series | undefined {
     return this.#byText.get(text);
+  }
+
+  drops(text: string): boolean {
+    return this.#dropped.has(text);
+  }
+
+  clear(): void {
+    for (const map of [this.#byText, this.#byKey, this.#words, this.#dropped]) map.clear();
+    this.#labels = this.#size = 0;
   }
 
   /** The series stay, so that those which the new rules change get their stale markers. */

@@ -6,6 +6,7 @@
 //   2. A scrape that fails has no samples of the page, even if a part of it was read.
 //   3. A series that the last scrape had and this one lacks gets one stale marker, unless the page gave it a timestamp.
 //   4. `up` is the first sample, so it is the last that a limit of the brokers refuses.
+//   5. A scrape has the same result with a shape (page-shape.ts) as without. If its page does not fit, the shape becomes series again.
 import { SCRAPE_ERROR } from '../../model/host-jobs.ts';
 import type { Millis } from '../../../base/ids.ts';
 import { limits } from '../../../base/limits.ts';
@@ -16,10 +17,14 @@ import { each, type Work } from '../../../base/work.ts';
 import { compactOrder, ScrapeEncoder } from './encode-scrape.ts';
 import { readNumber, readSample, readTypes } from './exposition.ts';
 import type { KnownSeries, LabelRules, Series } from './known-series.ts';
+import { PageShape } from './page-shape.ts';
 
 const { futureMaxMs, pastMaxMs } = limits.frames;
 const { linesMax } = limits.scrape;
 const SHOWN = 100;
+/** A shape saves its cost in this many scrapes. After each that ends sooner, the page must be calm for twice as long, up to a limit. */
+const USES_TO_PAY = 32;
+const CALM_MAX = 256;
 
 /** Units of work (core/base/work.ts) in an agent, which runs without optimized code. */
 const LINE_UNITS = 500;
@@ -63,15 +68,35 @@ export interface ScrapeOptions {
   readonly rules?: PageRules | undefined;
   /** The time of the samples without a timestamp. */
   readonly at: Millis;
-  readonly limits: { readonly [Name in 'samplesMax' | 'pageSizeMax' | 'lineSizeMax']: number };
+  readonly limits: { readonly [Name in 'samplesMax' | 'pageSizeMax' | 'lineSizeMax' | 'shapeSizeMax']: number };
+}
+
+/** A shape, and the scrape that has made it. */
+export interface Shaped {
+  readonly shape: PageShape;
+  readonly options: ScrapeOptions;
+  readonly samples: number;
+  readonly dropped: number;
 }
 
 /** Only printable ASCII is kept, because an error may quote any bytes of a page. */
 const errorSeries = (text: string): string =>
   `${SCRAPE_ERROR}{error=${JSON.stringify(text.slice(0, limits.jobs.valueLengthMax).replaceAll(/[^ -~]/g, '?'))}}`;
 
+/** Replaces a shape with its series, by repeating the scrape that has made it. */
+function* restoreSeries(known: KnownSeries): Work<void> {
+  if (known.shaped === null) return;
+  const { shape, options } = known.shaped;
+  known.shaped = null;
+  known.calmNeeded = shape.uses >= USES_TO_PAY ? 0 : Math.min(CALM_MAX, 2 * known.calmNeeded + 4);
+  const scrape = new Scrape({ ...options, limits: { ...options.limits, shapeSizeMax: -1 } });
+  yield* scrape.read([...shape.lines()].join('\n'));
+  yield* scrape.finish(0, () => {});
+}
+
 /** Writes a stale marker for each series of a target that is gone. */
 export function* endSeries(known: KnownSeries, at: Millis, send: (request: Uint8Array) => void): Work<void> {
+  yield* restoreSeries(known);
   const encoder = new ScrapeEncoder(send);
   yield* each(known.all(), SAMPLE_UNITS, (series) => series.isMarked && encoder.add(series, at, STALE));
   encoder.flush();
@@ -101,10 +126,19 @@ export class Scrape {
   #rest = '';
   #failure = '';
   #zeros: readonly string[] = [];
+  /** The lines so far, while they may have to be read again or become a shape. */
+  #page: string[] | null;
+  /** True while they fit the shape of the last page. */
+  #fits: boolean;
 
   constructor(options: ScrapeOptions) {
+    const { known, rules, isBare, canEnd, at } = options;
+    const { shape, options: last } = known.shaped ?? {};
     this.#options = options;
-    options.known.follow(options.rules);
+    this.#page = shape !== undefined || known.calm >= known.calmNeeded ? [] : null;
+    this.#fits =
+      shape?.begin(at) === true && last?.rules === rules && last?.isBare === isBare && last?.canEnd === canEnd;
+    if (shape === undefined) known.follow(rules);
   }
 
   /** The lines with a sample. */
@@ -140,7 +174,31 @@ export class Scrape {
     this.#lines += lines.length;
     // The timeout does not count the time in which the agent reads, and empty lines reach the limit of the size only after minutes.
     if (this.#lines > linesMax) return this.fail(`it has more than ${linesMax} lines`);
-    yield* each(lines, LINE_UNITS, (line) => this.#readLine(line));
+    yield* this.#readLines(lines);
+  }
+
+  *#readLines(lines: readonly string[]): Work<void> {
+    const { known, limits: bounds } = this.#options;
+    const shape = known.shaped?.shape;
+    if (this.#size > bounds.shapeSizeMax || this.isCut) this.#fits = false;
+    if (this.#fits)
+      yield* each(lines, LINE_UNITS / 5, (line) => {
+        this.#fits &&= line.length <= bounds.lineSizeMax && shape?.take(line) === true;
+      });
+    if (!this.#fits) {
+      yield* this.#leaveShape();
+      yield* each(lines, LINE_UNITS, (line) => this.#readLine(line));
+    }
+    if (this.#size > bounds.shapeSizeMax) this.#page = null;
+    if (this.#page !== null) for (const line of lines) this.#page.push(line);
+  }
+
+  *#leaveShape(): Work<void> {
+    const { known, rules } = this.#options;
+    if (known.shaped === null) return;
+    yield* restoreSeries(known);
+    known.follow(rules);
+    yield* each(this.#page ?? [], LINE_UNITS, (line) => this.#readLine(line));
   }
 
   /** @param zeros further series that are 0, like `up`. */
@@ -156,11 +214,14 @@ export class Scrape {
     if (this.#size > sizeLimit)
       this.#failure ||= `body_size_limit exceeded: the page has more than ${sizeText(sizeLimit)}`;
     const isWhole = this.#failure === '';
-    if (isWhole && !this.isCut) this.#readLine(this.#rest);
+    if (isWhole && !this.isCut) yield* this.#readLines([this.#rest]);
+    if (!isWhole || known.shaped?.shape.isComplete === false) yield* this.#leaveShape();
+    const { shaped } = known;
+    this.#samples += shaped?.samples ?? 0;
+    this.#dropped += shaped?.dropped ?? 0;
     const kept = this.#samples - this.#dropped;
     if (kept > sampleLimit) this.#failure ||= `sample_limit exceeded: ${kept} is more than ${sampleLimit}`;
     const { isUp } = this;
-    const encoder = new ScrapeEncoder(send);
     const own = {
       up: Number(isUp),
       scrape_duration_seconds: durationMs / 1000,
@@ -172,19 +233,24 @@ export class Scrape {
       ...(!isUp && namesError && { [errorSeries(this.problems[0] ?? '')]: 1 }),
       ...Object.fromEntries(this.#zeros.map((series) => [series, 0])),
     };
+    if (shaped !== null) return yield* shaped.shape.send(Object.values(own), send);
+    const encoder = new ScrapeEncoder(send);
     const written = new Set<Series>();
     for (const [name, value] of Object.entries(isBare ? {} : own)) {
       const series = known.own(name);
       if (typeof series === 'string') continue;
       // The page may have a series of this name. It is kept, unless it is `up`.
       if (isUp && series.scrape === number && name !== 'up') continue;
+      // If the page has it again, it counts as added.
+      if (series.scrape !== number) series.scrape = 0;
       series.type = 'gauge';
       // A target of --scrape cannot end.
       series.isMarked = rules !== undefined || this.#options.canEnd === true;
       written.add(series);
       encoder.add(series, at, value);
     }
-    yield* each(isUp ? yield* compactOrder(this.#series) : [], SAMPLE_UNITS, (index) => {
+    const order = isUp ? yield* compactOrder(this.#series) : [];
+    yield* each(order, SAMPLE_UNITS, (index) => {
       const series = this.#series[index] as Series;
       const time = this.#times[index] ?? null;
       // A page repeats a sample with a timestamp until there is a newer one.
@@ -205,6 +271,23 @@ export class Scrape {
     );
     known.keepDroppedOf(number);
     encoder.flush();
+    yield* this.#keepShape(written, order);
+  }
+
+  *#keepShape(own: ReadonlySet<Series>, order: readonly number[]): Work<void> {
+    const options = this.#options;
+    const { known } = options;
+    known.calm = this.#added > 0 ? 0 : known.calm + 1;
+    if (this.#page === null || this.hasLosses || known.calm < known.calmNeeded) return;
+    const shape = new PageShape();
+    const series = [...own, ...order.map((index) => this.#series[index] as Series)];
+    if (yield* shape.learn(this.#page, series, own.size, known)) {
+      known.clear();
+      known.shaped = { shape, options, samples: this.#samples, dropped: this.#dropped };
+    } else {
+      known.calm = 0;
+      known.calmNeeded = CALM_MAX;
+    }
   }
 
   /** Complete after `finish`. */
@@ -282,18 +365,21 @@ export class Scrape {
   }
 
   #add(series: Series, time: Millis | null, value: number, line: string): void {
-    const { number, at } = this.#options;
+    const { known, number, at, rules } = this.#options;
     // OpenMetrics allows several samples of a series, if their timestamps ascend.
     if (series.scrape === number && (time ?? at) <= series.readAt) {
       const isSame = (time ?? at) === series.readAt && Object.is(value, series.value);
       return isSame ? undefined : this.#repeated.add(line);
     }
-    series.value = value;
+    const previous = this.#previous;
+    const type = previous?.name === series.name ? previous.type : (this.#types.get(series.name) ?? 'unknown');
     if (series.scrape === 0) this.#added++;
+    // Its bounds are written as for its first type, which a shape would not know.
+    else if (type !== series.type && rules?.normalizesBounds === true) known.calmNeeded = Infinity;
+    series.value = value;
     series.scrape = number;
     series.readAt = time ?? at;
-    const previous = this.#previous;
-    series.type = previous?.name === series.name ? previous.type : (this.#types.get(series.name) ?? 'unknown');
+    series.type = type;
     this.#previous = series;
     this.#series.push(series);
     this.#times.push(time);
