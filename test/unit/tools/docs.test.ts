@@ -152,13 +152,14 @@ test('each guide has under 1,000 words', () => {
   assert.deepEqual(long, []);
 });
 
-test('the manual has at most 85,000 words, without its generated and Chinese pages', async () => {
+// The limit is nine tenths of the 83,976 words of release 0.5.0.
+test('the manual has at most 75,578 words, without its generated and Chinese pages', async () => {
   // machine-charts.test.ts writes the last one.
   const generated = [...Object.keys(await referencePages()), 'docs/machines/README.md'];
   const words = pages
     .filter((page) => page.startsWith('docs/') && !page.endsWith('.zh.md') && !generated.includes(page))
     .reduce((sum, page) => sum + wordsOf(page), 0);
-  assert.ok(words <= 85_000, `it has ${words} words; cut what is said twice, or what no reader needs`);
+  assert.ok(words <= 75_578, `it has ${words} words; cut what is said twice, or what no reader needs`);
 });
 
 /** The last one has the releases of other programs. */
