@@ -47,7 +47,8 @@ const GOALS: Readonly<Record<string, readonly string[]>> = {
   ],
   containers: ['compared with 0.3.0: at most 15 MB more, and 1.25 × the CPU'],
   idle: [
-    'with 4 shards: at most 3.2 × the PSS and 1.5 × the CPU of Netdata',
+    'the server: at most 2.4 × the CPU of Netdata, and 0.85 × the memory of release 0.5.0',
+    'cluster status: at most 0.6 × the CPU of release 0.5.0',
     'the agent: at most 0.9 × the CPU of Netdata, and 40 MB a day to its disk',
     '--help and hosts take at most 4 and 8 × the CPU of bare Node.js',
   ],

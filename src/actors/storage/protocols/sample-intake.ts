@@ -101,6 +101,8 @@ const { REMOTE_WRITE_1, REMOTE_WRITE_2, OTLP_PROTOBUF, OTLP_JSON } = vedette.v1.
 const { requestBytesMax, waitingBytesMax, waitingSamplesMax, sweepEveryMs, largeBytes, cacheBytesMax, heapShare } =
   limits.protocols;
 
+const { moreBodiesMax } = limits.protocols;
+
 /** `waitingBytesMax` limits the requests that wait. */
 const oneAtATime = () => createQueryQueue({ atOnce: 1, waitingMax: Number.POSITIVE_INFINITY });
 
@@ -178,17 +180,17 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
 
   return {
     known: blocks,
-    async write({ format, body, hosts: allowed, noHeartbeats }, caller, times) {
+    async write({ format, body, moreBodies, hosts: allowed, noHeartbeats }, caller, times) {
       const checks = [hostCheck(caller.hosts ?? []), hostCheck(checkedPatterns(allowed ?? []))];
-      const { stored, histograms, samples, reason, warning } = await take({
-        ...readerOf(format ?? REMOTE_WRITE_1, body ?? new Uint8Array(0)),
+      const taken = await take({
+        ...readerOf(format ?? REMOTE_WRITE_1, body ?? new Uint8Array(0), moreBodies ?? []),
         checkHost: (host) => checks.forEach((check) => check(host)),
         showsLife: noHeartbeats !== true,
         signal: caller.signal,
         sender: caller.connection,
         times,
       });
-      return { stored, rejected: samples, reason, ...(histograms > 0 && { histograms }), ...(warning && { warning }) };
+      return { ...responseOf(taken), ...(Boolean(moreBodies?.length) && { hasReadMore: true }) };
     },
     storeComputed: (series) =>
       take({
@@ -204,6 +206,10 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
   };
 }
 
+function responseOf({ stored, histograms, samples, reason, warning }: Taken): vedette.v1.IWriteResponse {
+  return { stored, rejected: samples, reason, ...(histograms > 0 && { histograms }), ...(warning && { warning }) };
+}
+
 function checkedPatterns(hosts: readonly string[]): readonly string[] {
   if (hosts.length <= TOKEN_HOSTS_MAX && hosts.every(({ length }) => length <= TOKEN_HOST_LENGTH_MAX)) return hosts;
   throw invalidArgument(
@@ -212,9 +218,19 @@ function checkedPatterns(hosts: readonly string[]): readonly string[] {
   );
 }
 
-function readerOf(format: vedette.v1.WriteFormat, body: Uint8Array): Pick<Request, 'bytes' | 'measure' | 'read'> {
+function readerOf(
+  format: vedette.v1.WriteFormat,
+  body: Uint8Array,
+  more: readonly Uint8Array[],
+): Pick<Request, 'bytes' | 'measure' | 'read'> {
   const isJson = format === OTLP_JSON;
-  if (format === OTLP_PROTOBUF || isJson)
+  const isOtlp = isJson || format === OTLP_PROTOBUF;
+  if (more.length > (isOtlp ? 0 : moreBodiesMax))
+    throw invalidArgument(
+      'more_bodies',
+      `there are ${more.length}; remote write may have ${moreBodiesMax}, and OTLP none`,
+    );
+  if (isOtlp)
     return {
       bytes: body.length,
       measure: () => measureOtlp(body, isJson),
@@ -223,12 +239,18 @@ function readerOf(format: vedette.v1.WriteFormat, body: Uint8Array): Pick<Reques
   if (format !== REMOTE_WRITE_1 && format !== REMOTE_WRITE_2)
     throw invalidArgument('format', `the format ${String(format)} is unknown; use a value of WriteFormat`);
   const version = format === REMOTE_WRITE_1 ? 1 : 2;
-  const { length } = orInvalid(version, () => snappyHead(body));
+  const bodies = [body, ...more];
+  const length = bodies.reduce((sum, one) => sum + orInvalid(version, () => snappyHead(one)).length, 0);
   if (length > requestBytesMax) {
     const message = `the decompressed body has ${length} bytes; the maximum is ${sizeText(requestBytesMax)}. Send fewer samples in a request`;
     throw new VedetteError('RESOURCE_EXHAUSTED', message, { field: 'body' });
   }
-  return { bytes: length, read: (batch) => readCompressed(body, version, batch) };
+  return {
+    bytes: length,
+    *read(batch) {
+      for (const one of bodies) yield* readCompressed(one, version, batch);
+    },
+  };
 }
 
 function notRemoteWrite(version: 1 | 2, error: unknown): VedetteError {

@@ -63,6 +63,8 @@ export const scrape = {
   /** The scrapes that are sent together, and their compressed size. If an answer takes 300 ms, that allows 200 scrapes a second. */
   scrapesInFlight: 64,
   bytesInFlight: 2 * MIB,
+  /** The requests of --scrape-config wait `waitMs` for others, and share calls of `bytesMax`. After a call that was not wholly stored, each is sent by itself for `restMs`. */
+  joint: { waitMs: 150, bytesMax: 512 * KIB, restMs: 5 * 60_000 },
   /** After this time a request is sent again. A broker gives up earlier, after `protocols.acknowledgeMs`. */
   requestMs: 15_000,
   /** Backoff after a failed request. */

@@ -17,6 +17,7 @@ import type { MonitorClient } from '../../../base/api/monitor-client.ts';
 import type { SampleQueue } from '../../../base/stores/queue/queue.ts';
 import type { ReporterPorts } from '../../link/broker-link.ts';
 import { createProblemLog } from '../../../../streams/problem-log.ts';
+import { createJointWrites } from './joint-writes.ts';
 
 export interface ScrapeSenderPorts extends Pick<ReporterPorts, 'agentId' | 'clock' | 'random' | 'warn'> {
   readonly hostId: HostId;
@@ -139,6 +140,7 @@ function pause({ clock, signal }: ScrapeSenderPorts, ms: Millis): Promise<void> 
 /** The function also returns when the agent stops, or a limit of the queue has removed the scrape. */
 function createRequestSender(ports: ScrapeSenderPorts, reportFailure: (problem: string) => void) {
   const { queue, signal } = ports;
+  const writeJointly = createJointWrites(ports);
 
   function isFinal(error: unknown, { hostId, showsLife }: vedette.v1.QueuedScrape): boolean {
     if (!(error instanceof VedetteError)) return false;
@@ -152,6 +154,7 @@ function createRequestSender(ports: ScrapeSenderPorts, reportFailure: (problem: 
     scrape: vedette.v1.QueuedScrape,
     body: Uint8Array,
   ): Promise<Refusal> {
+    if (scrape.showsLife && (await writeJointly(body))) return { rejected: 0, reason: '' };
     const request = { format: vedette.v1.WriteFormat.REMOTE_WRITE_2, body, noHeartbeats: !scrape.showsLife };
     for (let failures = 0; !signal.aborted && sequence >= queue.firstSequence; ) {
       const address = ports.broker();
