@@ -70,17 +70,17 @@ function startAgent({ isOldBroker = false, allowed = ['*'] } = {}) {
     signal: new AbortController().signal,
   });
 
-  return async function scrapeAll(ageMsOf = (_host: string) => 0) {
+  return async function scrapeAll({ hosts = HOSTS, ageMsOf = (_host: string): number => 0 } = {}) {
     seen.calls = 0;
     seen.stored.clear();
-    for (const host of HOSTS) queue.append(scrapeOf(host, clock.now() - ageMsOf(host)), 1, clock.now());
+    for (const host of hosts) queue.append(scrapeOf(host, clock.now() - ageMsOf(host)), 1, clock.now());
     sender.recorded();
-    const wanted = sender.counts.ackedRows + HOSTS.length;
+    const wanted = sender.counts.ackedRows + hosts.length;
     for (let turn = 0; turn < 100 && sender.counts.ackedRows < wanted; turn++) {
       await new Promise(setImmediate);
-      clock.advance(50);
+      clock.advance(10);
     }
-    assert.is(sender.counts.ackedRows, wanted);
+    assert.is(sender.counts.ackedRows, wanted, 'all are answered within a simulated second');
     return { calls: seen.calls, stored: [...seen.stored].sort(), problems: seen.problems };
   };
 }
@@ -102,8 +102,19 @@ test('a target that the token does not allow costs only itself', async () => {
 });
 
 test('refused samples are reported for their own target', async () => {
-  const { problems } = await startAgent()((host) => (host === 'web-1' ? 3_600_000 : 0));
+  const { problems } = await startAgent()({ ageMsOf: (host) => (host === 'web-1' ? 3_600_000 : 0) });
   assert.equal(Object.keys(problems), ['web-1']);
+});
+
+test('the queued scrapes of one target do not wait for others', async () => {
+  const { calls } = await startAgent()({ hosts: Array(20).fill('db-1') });
+  assert.is(calls, 20);
+});
+
+test('a thousand targets share their calls without waiting', async () => {
+  const { calls, stored } = await startAgent()({ hosts: Array.from({ length: 1_000 }, (_, n) => `web-${n}`) });
+  assert.is(stored.length, 1_000);
+  assert.ok(calls < 50, `${calls} calls`);
 });
 
 test.run();

@@ -64,7 +64,7 @@ export const scrape = {
   scrapesInFlight: 64,
   bytesInFlight: 2 * MIB,
   /** The requests of --scrape-config wait `waitMs` for others, and share calls of `bytesMax`. After a call that was not wholly stored, each is sent by itself for `restMs`. */
-  joint: { waitMs: 150, bytesMax: 512 * KIB, restMs: 5 * 60_000 },
+  joint: { waitMs: 150, bytesMax: 512 * KIB, restMs: 60_000 },
   /** After this time a request is sent again. A broker gives up earlier, after `protocols.acknowledgeMs`. */
   requestMs: 15_000,
   /** Backoff after a failed request. */

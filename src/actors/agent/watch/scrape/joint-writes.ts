@@ -1,16 +1,18 @@
 // Sends the requests of many targets in one call, because a call costs the agent and the broker more than its samples do.
 //
-// Invariant: a request counts as stored only if the broker has read the whole call, and has refused nothing of it. Otherwise each is sent
-// again by itself, and so gets its own answer. The brokers drop what they have already.
+// Invariants
+//   1. A request counts as stored only if the broker has read the whole call, and has refused nothing of it. Otherwise each is sent
+//      again by itself, and so gets its own answer. The brokers drop what they have already.
+//   2. No request waits for others while the queue is behind. The wait would limit the scrapes of a second.
 import type { Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
 import { vedette } from '../../../../core/data/proto/proto.ts';
 import type { ScrapeSenderPorts } from './scrape-sender.ts';
 
-const { requestMs, joint } = limits.scrape;
+const { requestMs, scrapesInFlight, joint } = limits.scrape;
 
 /** The function resolves to false if the request must be sent by itself. */
-export function createJointWrites({ clock, broker, clients, signal }: ScrapeSenderPorts) {
+export function createJointWrites({ clock, queue, broker, clients, signal }: ScrapeSenderPorts) {
   let open: { readonly bodies: Uint8Array[]; readonly isStored: Promise<boolean>; bytes: number } | null = null;
   let restsUntil: Millis = Number.NEGATIVE_INFINITY;
 
@@ -30,8 +32,9 @@ export function createJointWrites({ clock, broker, clients, signal }: ScrapeSend
     if (body.length > joint.bytesMax || clock.monotonic() < restsUntil) return false;
     if (open === null || open.bytes + body.length > joint.bytesMax) {
       const bodies: Uint8Array[] = [];
+      const isBehind = queue.nextSequence - queue.firstSequence > scrapesInFlight;
       const isStored = new Promise<boolean>((resolve) =>
-        clock.after(joint.waitMs, () => {
+        clock.after(isBehind ? 0 : joint.waitMs, () => {
           if (open?.bodies === bodies) open = null;
           resolve(send(bodies));
         }),

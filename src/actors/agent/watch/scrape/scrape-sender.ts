@@ -55,6 +55,7 @@ export function startScrapeSender(ports: ScrapeSenderPorts): ScrapeSender {
   const counts = { ackedRows: 0, rejectedFrames: 0 };
   const reportFailure = createProblemLog('sending scraped samples', ports);
   const sendUntilAnswered = createRequestSender(ports, reportFailure);
+  const writeJointly = createJointWrites(ports);
   const refusalLogs = new Map<string, (problem: string) => void>();
   /** The oldest scrapes of the queue, in its order. */
   const sending: Sending[] = [];
@@ -73,9 +74,10 @@ export function startScrapeSender(ports: ScrapeSenderPorts): ScrapeSender {
     const scrape = vedette.v1.QueuedScrape.decode(record);
     // The scrapes of release 0.2.0 have no `target`. They come from --scrape, whose targets have this key.
     scrape.target ||= `${scrape.hostId}/${scrape.job}`;
-    const before = sending.findLast(({ target }) => target === scrape.target)?.sent ?? Promise.resolve();
-    const sent = before.then(async () => {
-      await sendScrape(sequence, scrape);
+    const before = sending.findLast(({ target }) => target === scrape.target)?.sent;
+    const sent = Promise.resolve(before).then(async () => {
+      // A scrape that has waited for the one before it must catch up.
+      await sendScrape(sequence, scrape, scrape.showsLife && before === undefined);
       own.isDone = true;
       wake();
     });
@@ -101,14 +103,15 @@ export function startScrapeSender(ports: ScrapeSenderPorts): ScrapeSender {
     }
   }
 
-  async function sendScrape(sequence: number, scrape: vedette.v1.QueuedScrape): Promise<void> {
+  async function sendScrape(sequence: number, scrape: vedette.v1.QueuedScrape, mayJoin: boolean): Promise<void> {
     const { job, target } = scrape;
     const refusals: Refusal[] = [];
     const waiting = [...scrape.bodies];
     const sendNext = async (count: number) => {
       for (const body of take(waiting, count)) refusals.push(await sendUntilAnswered(sequence, scrape, body));
     };
-    await sendNext(1);
+    if (mayJoin && waiting[0] !== undefined && (await writeJointly(waiting[0]))) waiting.shift();
+    else await sendNext(1);
     await Promise.all(Array.from({ length: Math.min(requestsInFlight, waiting.length) }, () => sendNext(Infinity)));
     if (signal.aborted || sequence < queue.firstSequence) return;
     reportFailure('');
@@ -140,7 +143,6 @@ function pause({ clock, signal }: ScrapeSenderPorts, ms: Millis): Promise<void> 
 /** The function also returns when the agent stops, or a limit of the queue has removed the scrape. */
 function createRequestSender(ports: ScrapeSenderPorts, reportFailure: (problem: string) => void) {
   const { queue, signal } = ports;
-  const writeJointly = createJointWrites(ports);
 
   function isFinal(error: unknown, { hostId, showsLife }: vedette.v1.QueuedScrape): boolean {
     if (!(error instanceof VedetteError)) return false;
@@ -154,7 +156,6 @@ function createRequestSender(ports: ScrapeSenderPorts, reportFailure: (problem: 
     scrape: vedette.v1.QueuedScrape,
     body: Uint8Array,
   ): Promise<Refusal> {
-    if (scrape.showsLife && (await writeJointly(body))) return { rejected: 0, reason: '' };
     const request = { format: vedette.v1.WriteFormat.REMOTE_WRITE_2, body, noHeartbeats: !scrape.showsLife };
     for (let failures = 0; !signal.aborted && sequence >= queue.firstSequence; ) {
       const address = ports.broker();
