@@ -7,6 +7,16 @@
 //   --warm    seconds between the start of the last agent and the measurement
 //   --viewers so many people keep the pages and a dashboard open during the measurement
 //   --peers   afterwards sends the same samples to VictoriaMetrics, for a minute at most
+//
+// One process runs many copies of the agent, with synthetic samples, a queue in memory and a lighter gRPC client. Each has 120 to 250
+// series, and its list of programs changes 100 times an hour. At least ten agents start each second, and more while fewer than twelve
+// wait for their first answer. The brokers run with their defaults.
+//
+// An acknowledgement counts from the moment at which its row was due. Reconnects and elections count from the start. A new cluster hands
+// about ten shards to their preferred leaders, and these count as elections. Every replica must apply all samples, and a query must find
+// every row. A viewer asks 13 queries of the last hour every 10 s.
+//
+// VictoriaMetrics gets remote write, with one TLS connection for each host, and one request for each row.
 import { describeError } from '../src/core/base/errors.ts';
 import { MINUTE_MS } from '../src/core/base/text/units.ts';
 import { createRealClock } from '../src/streams/time/real-clock.ts';

@@ -2,6 +2,8 @@
 // run at the same time. Each agent has its own copy of Node.js, so that it shares that memory only with its relay.
 //
 //   sudo vedette bench containers [--other=DIR] [--seconds=240] [--json]
+//
+// The containers are idle, and have no memory controller. The kernel may drop unused pages of a copy of Node.js, so the memory varies.
 import { chownSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { benchFlags } from './flags.ts';

@@ -3,6 +3,10 @@
 // another version installs, and its commands ask that server.
 //
 //   vedette bench idle [--seconds=120] [--peers] [--other=DIR] [--data=DIR] [--json]
+//
+// The server has the flags, certificates and launcher of `vedette install server`. Netdata runs on the loopback, with `apps.plugin` and
+// without the plugins and scripts that contact anything. All warm up for half of --seconds. Memory is the proportional set size (PSS).
+// Each server has its own copy of Node.js, so other programs bear none of it.
 import { type ChildProcess, spawnSync } from 'node:child_process';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';

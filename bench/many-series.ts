@@ -1,5 +1,8 @@
 // Range queries over many series with few samples in each step. The samples are imported from a real Prometheus into one broker, which is
 // then restarted. Fails if an answer differs from Prometheus's. It needs Debian's prometheus, and victoria-metrics for --peers.
+//
+// Prometheus gets a sample of each series every 30 s. The broker has four shards. Each query has 481 steps, and is measured like those of
+// month/month.ts. For about half a minute after an import, queries read its last samples from the log. That time is not measured.
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { compress } from 'snappyjs';

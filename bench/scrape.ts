@@ -1,6 +1,9 @@
 // One agent scrapes many targets from a prometheus.yml, and sends the samples to a broker. With --peers, Prometheus scrapes the same targets from
 // the same file at the same time. This process serves the pages, with gzip, as exporters do. With --changing, so many series of each page
 // are replaced at each scrape.
+//
+// The pages are synthetic, and shaped like node_exporter's. The series are created in the first 40 s. Then the processor time of each
+// process is measured for a minute.
 import { type ChildProcess, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';

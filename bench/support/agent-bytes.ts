@@ -1,5 +1,8 @@
 // Measures an agent that runs as an installed one does: its processor time, its TCP payload, through a relay, and what a disk writes for it, on a
 // file system of its own.
+//
+// The agent has a broker of its own, TLS and a token. The payload counts in both directions. The file system is ext4 on a loop device,
+// whose counters include the journal. It is synced every 30 s, as Linux does by default.
 import { type ChildProcess, execFile, execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, realpathSync, truncateSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer } from 'node:net';

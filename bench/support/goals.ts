@@ -9,7 +9,7 @@ const GOALS: Readonly<Record<string, readonly string[]>> = {
   steadiness: ['no election'],
   agents: [
     '300 agents out of phase: at most 2.5 × the CPU of VictoriaMetrics, and 25 syncs/s',
-    '500 agents in phase: at most 2.0 × the CPU of VictoriaMetrics',
+    '500 agents in phase: at most 1.5 × the CPU of VictoriaMetrics',
     '1,000 agents in phase: no reconnect, and a p99 of 1 s from the start',
     'each of six brokers takes at most 0.7 × the CPU of each of three',
     '300 agents and a viewer for 70 minutes: no election after the first five',
@@ -38,7 +38,10 @@ const GOALS: Readonly<Record<string, readonly string[]>> = {
   series: ['200,000 series take at most 400 MB'],
   scrape: ['agent and broker together take at most 2.0 × the CPU and 0.75 × the memory of Prometheus'],
   history: ['at most 15 ms for one series, 300 ms for a day of one metric, and 0.95 bytes a sample'],
-  'many-series': ['every query is answered, and takes at most 2.5 × the CPU of VictoriaMetrics when repeated'],
+  'many-series': [
+    'every query is answered, and takes at most 2.5 × the CPU of VictoriaMetrics when repeated',
+    'the first sum takes at most 2.0 × that CPU',
+  ],
   promql: ['every acknowledgement within 1 s, and no election'],
   push: [
     '100 viewers: p50 60 ms, p99 200 ms',
