@@ -20,9 +20,9 @@ export const protocols = {
   heapShare: 0.25,
   /** The size of a decompressed request, and of the labels of all its series when each is written out. Larger ones get the status 413. */
   requestBytesMax: 16 * MIB,
+  labelBytesPerRequestMax: 256 * MIB,
   /** The further bodies of one call of `Write`. With more, it is refused. */
   moreBodiesMax: 1_000,
-  labelBytesPerRequestMax: 256 * MIB,
   /**
    * The parts of an OTLP request, and the series, native histograms and symbols of a remote write. Collectors send 8,192 data points by default, and Prometheus
    * 2,000 series. A request with more gets the status 413.
