@@ -25,7 +25,7 @@ function loadWithCache(module, filename) {
   run(module, filename, readFileSync(filename, 'utf8'), readFileSync(cache));
 }
 
-// A server has flags of V8, with which that would refuse the cache.
+// A server sets flags of V8, so V8 would refuse the cache.
 if (process.execArgv.length === 0 && existsSync(folder)) require.extensions['.cjs'] = loadWithCache;
 
 module.exports = { folder, loadAsUsual, run };

@@ -190,7 +190,11 @@ export function createProcCollector(ports: ProcCollectorPorts): Collector {
       return builder.finish(timestamp);
     },
     unwatched: () => certificates?.unwatched() ?? [],
-    stop: () => watchers.forEach((watcher) => watcher.stop?.()),
+    stop() {
+      // An agent without a runtime directory may be the next one.
+      counterFile?.save(boot, counters.text);
+      for (const watcher of watchers) watcher.stop?.();
+    },
   };
 }
 

@@ -38,7 +38,7 @@ After=dbus.service vedette-broker.service
 
 const RUNTIME = '/run/vedette-agent';
 /** A killed agent leaves rows there (queue-tails.ts). The host may shut down before the next agent finds them. */
-const KEEP_TAILS = `cd "$0" && for file in */*.q; do [ -s $file ] || [ ! -s ${RUNTIME}/$file ] || cp ${RUNTIME}/$file $file; done`;
+export const KEEP_TAILS = `cd "$0" && for file in */*.q; do [ -s $file ] || [ ! -s ${RUNTIME}/$file ] || cp ${RUNTIME}/$file $file; done`;
 
 const runtimeLines = (data: string): string => `RuntimeDirectory=vedette-agent
 RuntimeDirectoryMode=0750

@@ -13,6 +13,7 @@ import { planInstall } from '../../../src/cli/install/plan.ts';
 import { planServer, type ServerFacts } from '../../../src/cli/install/server-plan.ts';
 import { openService } from '../../../src/cli/install/service.ts';
 import { createToken } from '../../../src/cli/install/set-up-server.ts';
+import { KEEP_TAILS } from '../../../src/cli/install/unit.ts';
 import { choicesComment } from '../../../src/cli/install/watched.ts';
 import { tempDirectory } from '../../support/temp.ts';
 
@@ -66,6 +67,19 @@ test("the agent's runtime directory outlasts its process, and a killed agent's r
   assert.match(unit, /\nRuntimeDirectory=vedette-agent\n.*\nRuntimeDirectoryPreserve=yes\n/);
   assert.match(unit, '\nEnvironment=VEDETTE_RUNTIME_DIRECTORY=/run/vedette-agent\n');
   assert.match(unit, /\nExecStopPost=-.* cp \/run\/vedette-agent\/.* "\/srv\/my data"\n/);
+});
+
+test('after the agent, its unit copies a tail only into a file that is empty', () => {
+  const data = tempDirectory('data');
+  const runtime = tempDirectory('runtime');
+  for (const directory of [data, runtime]) mkdirSync(`${directory}/queue`);
+  writeFileSync(`${data}/queue/1.q`, 'synced');
+  writeFileSync(`${runtime}/queue/1.q`, 'leftover');
+  writeFileSync(`${data}/queue/2.q`, '');
+  writeFileSync(`${runtime}/queue/2.q`, 'rows');
+  spawnSync('/bin/sh', ['-c', KEEP_TAILS.replaceAll('/run/vedette-agent', runtime), data]);
+  const kept = ['1.q', '2.q'].map((name) => readFileSync(`${data}/queue/${name}`, 'utf8'));
+  assert.equal(kept, ['synced', 'rows']);
 });
 
 test('only the agent may ask the kernel about the clock, and it cannot set it', () => {

@@ -101,8 +101,6 @@ const { REMOTE_WRITE_1, REMOTE_WRITE_2, OTLP_PROTOBUF, OTLP_JSON } = vedette.v1.
 const { requestBytesMax, waitingBytesMax, waitingSamplesMax, sweepEveryMs, largeBytes, cacheBytesMax, heapShare } =
   limits.protocols;
 
-const { moreBodiesMax } = limits.protocols;
-
 /** `waitingBytesMax` limits the requests that wait. */
 const oneAtATime = () => createQueryQueue({ atOnce: 1, waitingMax: Number.POSITIVE_INFINITY });
 
@@ -223,6 +221,7 @@ function readerOf(
   body: Uint8Array,
   more: readonly Uint8Array[],
 ): Pick<Request, 'bytes' | 'measure' | 'read'> {
+  const { moreBodiesMax } = limits.protocols;
   const isJson = format === OTLP_JSON;
   const isOtlp = isJson || format === OTLP_PROTOBUF;
   if (more.length > (isOtlp ? 0 : moreBodiesMax))

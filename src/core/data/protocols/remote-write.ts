@@ -67,7 +67,7 @@ export function* readRemoteWrite(message: Uint8Array, version: 1 | 2, batch: Sam
   if (scrape?.values.length === found.length) batch.noteShape(scrape.shape, found);
 }
 
-/** Parts a request into its shape and its samples. Returns null unless all have the same time, and none is a stale marker. */
+/** Splits a request into its shape and its samples. Returns null unless all have the same time, and none is a stale marker. */
 function readScrape(message: Uint8Array): { shape: DataView; time: number; values: number[] } | null {
   const places = valuePlaces(message);
   if (places?.[0] === undefined) return null;

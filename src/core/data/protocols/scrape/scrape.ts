@@ -22,7 +22,7 @@ import { PageShape } from './page-shape.ts';
 const { futureMaxMs, pastMaxMs } = limits.frames;
 const { linesMax } = limits.scrape;
 const SHOWN = 100;
-/** A shape saves its cost in this many scrapes. After each that ends sooner, the page must be calm for twice as long, up to a limit. */
+/** A shape pays for itself after this many scrapes. If one ends sooner, the next waits twice as long, up to a limit. */
 const USES_TO_PAY = 32;
 const CALM_MAX = 256;
 
@@ -374,7 +374,7 @@ export class Scrape {
     const previous = this.#previous;
     const type = previous?.name === series.name ? previous.type : (this.#types.get(series.name) ?? 'unknown');
     if (series.scrape === 0) this.#added++;
-    // Its bounds are written as for its first type, which a shape would not know.
+    // Its `le` or `quantile` was spelled for its earlier type. A shape cannot restore that, so this page gets none.
     else if (type !== series.type && rules?.normalizesBounds === true) known.calmNeeded = Infinity;
     series.value = value;
     series.scrape = number;
