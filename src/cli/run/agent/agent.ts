@@ -122,7 +122,6 @@ export const agentCommand: Command = {
 };
 
 /** systemd's own variable will not do: that directory may be shared with other agents, or end with the process. */
-const runtimeDirectory = process.env['VEDETTE_RUNTIME_DIRECTORY'];
 const TEXTFILE_JOB = 'textfile';
 const LINUX_SWITCHES = ['connections', 'certificates', 'count-logs', 'journal', 'node-metrics'];
 
@@ -154,7 +153,7 @@ async function runAgent(values: Values): Promise<number> {
     const { clock, warn } = ports;
     // With many targets, the heap is large and V8 collects it by itself. A forced collection would pause the agent for seconds.
     if (watchConfig === null) keepHeapSmall(clock);
-    const { queueIn, ownDisk, queue, mayWrite } = openQueues(disk, directory, ports);
+    const { queueIn, ownDisk, queue, mayWrite, runtimeDirectory } = openQueues(disk, directory, ports);
     const fileOf = (name: string): CounterFile => counterFileAt(`${directory}/${name}`, { mayWrite, runtimeDirectory });
     const containers = hasContainers ? startContainers({ ...ports, root: host.root, fileOf }) : null;
     const logs = startLogs?.({ clock, warn, containerLogs: containers?.logs });
@@ -230,10 +229,26 @@ async function runAgent(values: Values): Promise<number> {
 const createCollector = (directory: string, ports: ProcCollectorPorts) =>
   platform.isLinux ? createProcCollector(ports) : createNodeCollector({ ...ports, directory, availableMemory });
 
+/** Two agents in one directory would remove each other's rows. The lock ends with the process. */
+function lockRuntimeDirectory(disk: Disk, warn: (message: string) => void): string | undefined {
+  const path = process.env['VEDETTE_RUNTIME_DIRECTORY'];
+  if (!path) return undefined;
+  try {
+    disk.lock(`${path}/lock`);
+    return path;
+  } catch (error) {
+    warn(
+      `VEDETTE_RUNTIME_DIRECTORY is ${path}, which cannot be used, so all rows go to the disk: ${describeError(error)}`,
+    );
+    return undefined;
+  }
+}
+
 /** Makes the data directory, and opens the queue of rows. `queueIn` opens further ones. */
 function openQueues(disk: Disk, directory: string, { clock, warn }: Pick<LastWordsPorts, 'clock' | 'warn'>) {
   protectData(directory);
   makeDataDirectory(disk, directory);
+  const runtimeDirectory = lockRuntimeDirectory(disk, warn);
   const waitingDisk = () => createWaitingDisk({ disk, clock, warn, failed: fail, waitsFor: isSystemError });
   const queueIn = (path: string, warnOf = warn, on = waitingDisk()) =>
     openQueue({
@@ -247,7 +262,7 @@ function openQueues(disk: Disk, directory: string, { clock, warn }: Pick<LastWor
   // The lock of this queue also covers the schemas and the counters.
   const ownDisk = waitingDisk();
   const queue = queueIn(`${directory}/queue`, warn, ownDisk);
-  return { queueIn, ownDisk, queue, mayWrite: () => !ownDisk.isWaiting() };
+  return { queueIn, ownDisk, queue, runtimeDirectory, mayWrite: () => !ownDisk.isWaiting() };
 }
 
 /** @throws VedetteError INVALID_ARGUMENT */
