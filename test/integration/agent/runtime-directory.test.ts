@@ -4,6 +4,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDirectory } from '../../support/temp.ts';
@@ -15,7 +16,8 @@ test.after(() => children.forEach((child) => child.kill('SIGKILL')));
 
 async function startAgent(runtimeDirectory: string) {
   const args = ['agent', '--brokers', '127.0.0.1:1', '--data', tempDirectory('data')];
-  const child = spawn('bin/vedette', args, { env: { ...process.env, VEDETTE_RUNTIME_DIRECTORY: runtimeDirectory } });
+  const env = { ...process.env, VEDETTE_RUNTIME_DIRECTORY: runtimeDirectory };
+  const child = spawn(resolve('bin/vedette'), args, { env });
   children.push(child);
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (output += text));

@@ -270,7 +270,8 @@ test('targets are not scraped in time if their only agent dies, and twice if an 
   });
   assert.match(evidenceOf(lonely, 'scraped-within'), /^target-1:9100 had no sample for [\d.]+ s$/);
   const cut = await run({
-    for: '25s',
+    // The run ends between two turns, so no scrape is on its way to the brokers.
+    for: '25200ms',
     workload: { hosts: 2, metrics: 1, scraped: 8 },
     steps: [{ at: '2s', fault: 'partition', groups: [['agent:host-1'], ALL], for: '18s' }],
     expect: [{ 'scraped-within': '12s', twice: 0.1 }],
