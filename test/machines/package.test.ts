@@ -193,9 +193,10 @@ test('a nightly backup restores the server on another machine, with every sample
   );
   await shop.stop();
 
-  await spare.run(
+  const restored = await spare.run(
     `${APT_INSTALL} && vedette restore /root/backup --grpc ${addresses.spare}:7411 && vedette install server`,
   );
+  assert.not.match(restored, 'other brokers');
   assert.is(await settingsOf(spare), settings);
   assert.ok(await visit(spare));
   assert.match(await spare.run('systemctl list-timers'), 'vedette-backup.timer');

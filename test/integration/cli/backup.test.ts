@@ -138,6 +138,12 @@ test('a backup fails if the data is old, or a history file is damaged', async ()
   assert.is(readdirSync(at('nightly')).length, good.length + 1, 'it pushes no good one out');
 });
 
+test('a restore from the folder of all nightly backups names the newest good one', async () => {
+  const { code, output } = await run('restore', at('nightly'), '--data', at('refused'));
+  assert.is(code, 2, output);
+  assert.match(output, /holds several backups\. Name one of them; the newest is \S+Z-b1\n/);
+});
+
 test('a damaged backup is refused, and nothing is written', async () => {
   writeFileSync(join(at('saved-b1'), 'identity.json'), '{}');
   const { code, output } = await run('restore', at('saved-b1'), '--data', at('refused'));

@@ -1,6 +1,6 @@
 // backup.json: the files of a backup, with their checksums.
 import { createHash } from 'node:crypto';
-import { createReadStream, lstatSync, readdirSync, realpathSync, statSync, writeFileSync } from 'node:fs';
+import { createReadStream, existsSync, lstatSync, readdirSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { chmod, copyFile } from 'node:fs/promises';
 import { join, sep } from 'node:path';
 import { pipeline } from 'node:stream/promises';
@@ -99,9 +99,19 @@ function readManifest(directory: string): Manifest {
     checkJsonSize(text, 'directory', limits.requests.fileBytesMax);
     found = JSON.parse(text);
   } catch (error) {
-    throw new VedetteError('FAILED_PRECONDITION', `${directory} is not a complete backup: ${describeError(error)}`);
+    const newest = existsSync(path) ? undefined : newestBackupIn(directory);
+    const problem = newest
+      ? `holds several backups. Name one of them; the newest is ${join(directory, newest)}`
+      : `is not a complete backup: ${describeError(error)}`;
+    throw new VedetteError('FAILED_PRECONDITION', `${directory} ${problem}`);
   }
   return parseManifest(found, directory);
+}
+
+/** nightly.ts names the folders by their time, and marks the bad ones. */
+function newestBackupIn(directory: string): string | undefined {
+  const names = existsSync(directory) ? readdirSync(directory).sort() : [];
+  return names.findLast((name) => !/\.(part|incomplete)$/.test(name) && existsSync(join(directory, name, NAME)));
 }
 
 /** @param found the JSON in the file. @throws VedetteError */

@@ -117,7 +117,7 @@ async function membersOf(values: Values, self: string, { memberList }: Identity)
   return values.isSet('id') ? members : { [self]: address };
 }
 
-function resultLines({ backups, self, members, target }: Rebuild, rebuilt: Rebuilt): string[] {
+function resultLines({ backups, identity, self, members, target }: Rebuild, rebuilt: Rebuilt): string[] {
   const { cluster, zones, sources, incomplete } = rebuilt;
   const [first] = backups;
   const others = Object.keys(members).filter((id) => id !== self);
@@ -141,13 +141,13 @@ function resultLines({ backups, self, members, target }: Rebuild, rebuilt: Rebui
     lines.push(`The backup has no zone for ${withoutZone.join(', ')}. Shards move when all brokers have a --zone`);
   // One broker that starts without its zone turns the zones off for all.
   const zone = zones.get(self) ? `, --zone ${zones.get(self)}` : '';
-  const next = isAlone
-    ? `Start the other brokers\nwith empty data directories and --join ${members[self]}`
-    : `\nRestore ${others.join(', ')} in the same way. Each must print the same cluster`;
-  return [
-    ...lines,
-    `Start it with --id ${self}${zone}, --grpc ${members[self]}, an address for --http, and --data ${target}, without --peers.${isAlone ? ' ' : ''}${next}`,
-  ];
+  lines.push(
+    `Start it with --id ${self}${zone}, --grpc ${members[self]}, an address for --http, and --data ${target}, without --peers`,
+  );
+  if (!isAlone) lines.push(`Restore ${others.join(', ')} in the same way. Each must print the same cluster`);
+  else if (Object.keys(identity.memberList.members).length > 1)
+    lines.push(`Start the other brokers with empty data directories and --join ${members[self]}`);
+  return lines;
 }
 
 function retentionText(target: string): string {
