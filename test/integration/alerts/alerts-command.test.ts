@@ -178,6 +178,12 @@ test('silences are listed and ended, and rules printed and deleted', async () =>
   assert.equal([...parseRuleFile(await run('rules'), 'rules.yml').rules.keys()], ['cpu-high', 'ta']);
   assert.match(await run('delete', 'ta'), 'ta is deleted');
   assert.match(await run('delete', 'ta'), 'there is no rule "ta"');
+  assert.is(await run('delete', 'cpu-high'), 'cpu-high is the built-in rule again\n');
+});
+
+test('a change of a built-in rule whose name is misspelled gets the right name', async () => {
+  const { error } = await put('rules/cpu-hihg', { for: '30m' });
+  assert.match(error?.message ?? '', /^metric is missing.*did you mean cpu-high\?$/);
 });
 
 test('a duration among the words of a silence is refused, with the flag that was meant', async () => {
@@ -377,7 +383,7 @@ test('hours and rotations are checked, applied, listed, drilled, and exported as
   assert.not.match(applied.output, 'the rotation names');
   assert.match(
     (await alerts('receivers', '--brokers', grpc)).output,
-    /pager +rotation +ana, ben in shifts of 7d.* until .*, then /,
+    /pager +rotation +team=night; ana, ben in shifts of 7d.* until .*, then /,
   );
 
   const drill = (...more: string[]) => alerts('drill', '--label', 'team=night', '--brokers', grpc, ...more);

@@ -18,6 +18,11 @@ import { print } from '../../common/print/output.ts';
 
 type Receiver = Json<'Receiver'>;
 
+function matchText({ severity, hosts, labels = {}, matchers = [] }: NonNullable<Receiver['match']>): string {
+  const pairs = Object.entries(labels).map((pair) => pair.join('='));
+  return [severity?.join(' or '), hosts?.join(' or '), ...pairs, ...matchers].filter(Boolean).join(', ');
+}
+
 function whenText({
   kind,
   during,
@@ -31,6 +36,7 @@ function whenText({
   const parts = [
     alertmanager && 'by the routes of alertmanager.yml',
     ...routeTimes,
+    match && matchText(match),
     rotation && rotationText(rotation),
     memberOf.length > 0 && `${match || fallback ? 'also' : 'only'} for ${memberOf.join(', ')}`,
     during && hoursText(during),

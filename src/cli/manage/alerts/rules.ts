@@ -10,6 +10,7 @@ import {
 } from '../../../actors/features/provisioning/plan-changes.ts';
 import { KINDS, type RuleFile, type Section } from '../../../actors/features/provisioning/rule-file.ts';
 import { askAbout, checkCurrent } from '../../../actors/features/provisioning/stored-documents.ts';
+import { builtInRules } from '../../../core/alerts/rules/built-in.ts';
 import type { RuleJson } from '../../../core/alerts/rules/rule.ts';
 import { testedText } from '../../../core/alerts/rules/tested-text.ts';
 import { invalidArgument } from '../../../core/base/errors.ts';
@@ -143,6 +144,6 @@ export async function deleteRule(values: Values, [name, extra]: readonly string[
       ? remove('recording').catch((other: unknown) => Promise.reject(isMissing(other) ? error : other))
       : Promise.reject(error),
   );
-  printAnswer(values, answer, `${name} is deleted\n`);
+  printAnswer(values, answer, `${name} is ${builtInRules.has(name) ? 'the built-in rule again' : 'deleted'}\n`);
   return 0;
 }

@@ -45,6 +45,9 @@ function withMeaning(given: Rule): Rule {
 
 /** @throws VedetteError INVALID_ARGUMENT naming the field and what would be right. */
 export function writtenRule(name: string, written: unknown): Rule {
+  const mayBeChange = !BUILT_IN.has(name) && isObject(written) && !('metric' in written || 'promql' in written);
+  const meant = mayBeChange ? didYouMean(name, [...BUILT_IN.keys()], '') : '';
+  if (meant !== '') throw invalidArgument('metric', `metric is missing, and no built-in rule has this name${meant}`);
   const rule = parseRule(name, withBuiltIn(name, written));
   const [hiding] = BUILT_IN.has(name) ? ['name'] : Object.keys(rule.declared);
   if (rule.hidesNothing && hiding !== undefined) {
