@@ -376,6 +376,22 @@ for (const [fault, cause] of [
     assert.match(bodies.find((body) => body.includes('Worse: 100 % of requests to blog')) ?? '', cause, bodies.join());
   });
 
+for (const [secondsLater, cause] of [
+  [0, /\nLikely cause: Redis on web is down/],
+  [120, /^(?!.*Likely cause)/s],
+] as const)
+  test(`a larger share gets only a cause that began with it: ${cause}`, async () => {
+    const { values, news, bodies } = await visitedShop({ chat: CHAT, boss: { ...CHAT, after: '7m' } });
+    values[SITE_FAILS] = 0.2;
+    await news(200);
+    values[REDIS_UP] = 0;
+    await news(secondsLater);
+    values[SITE_FAILS] = 1;
+    await news(500);
+    for (const occasion of ['Worse: 100 %', 'Escalated'])
+      assert.match(chatOf(bodies).find((body) => body.includes(occasion)) ?? 'Likely cause', cause, bodies.join());
+  });
+
 test('the end of an outage names the site that was served last', async () => {
   const { values, news, bodies } = await visitedShop({ chat: CHAT });
   values[SITE_FAILS] = 1;

@@ -54,10 +54,14 @@ function depthOf(rule: Rule | undefined): number {
   return rule.about === 'upstream' ? 1 : rule.about === 'port' ? 2 : rule.service ? 3 : 4;
 }
 
+/** A harm that joins an outage has a `worseMs` when it fires. That is why the failure must be later. */
+const beganWithWorsening = ({ beganMs }: AgreedAlert, { firedMs, worseMs = 0 }: AgreedAlert): boolean =>
+  beganMs > firedMs && beganMs <= worseMs && beganMs >= worseMs - 2 * lagMs;
+
 /** A failure may be noticed after its effect. */
 const isInTime = (cause: AgreedAlert, alert: AgreedAlert): boolean =>
   isSameOutage({ ...cause, firedMs: cause.firedMs || cause.beganMs }, alert) &&
-  cause.beganMs <= alert.beganMs + 2 * lagMs &&
+  (cause.beganMs <= alert.beganMs + 2 * lagMs || beganWithWorsening(cause, alert)) &&
   (cause.state !== 'ended' || cause.sinceMs > Math.max(alert.beganMs, alert.firedMs));
 
 export const beganWith = (effect: AgreedAlert, cause: AgreedAlert): boolean =>
