@@ -4,7 +4,7 @@ import { type App, PASSWORD, USER } from '../app.ts';
 import { fetches, nginxProxy, urlOf, waitFor } from '../scripts.ts';
 
 const url = urlOf('radicale', 'nginx');
-const calendar = `--anyauth -u ${USER}:${PASSWORD} ${url}/${USER}/work/`;
+const calendar = `--anyauth -u ${USER}:${PASSWORD} ${url}/${USER}/meetings/`;
 const STORE = '/var/lib/radicale/collections';
 
 const SETTINGS = `[auth]

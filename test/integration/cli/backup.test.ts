@@ -141,7 +141,7 @@ test('a backup fails if the data is old, or a history file is damaged', async ()
 test('a restore from the folder of all nightly backups names the newest good one', async () => {
   const { code, output } = await run('restore', at('nightly'), '--data', at('refused'));
   assert.is(code, 2, output);
-  assert.match(output, /holds several backups\. Name one of them; the newest is \S+Z-b1\n/);
+  assert.match(output, /is a folder of backups\. Name one of them; the newest is \S+Z-b1\n/);
 });
 
 test('a damaged backup is refused, and nothing is written', async () => {

@@ -101,7 +101,7 @@ function readManifest(directory: string): Manifest {
   } catch (error) {
     const newest = existsSync(path) ? undefined : newestBackupIn(directory);
     const problem = newest
-      ? `holds several backups. Name one of them; the newest is ${join(directory, newest)}`
+      ? `is a folder of backups. Name one of them; the newest is ${join(directory, newest)}`
       : `is not a complete backup: ${describeError(error)}`;
     throw new VedetteError('FAILED_PRECONDITION', `${directory} ${problem}`);
   }

@@ -121,7 +121,6 @@ export const agentCommand: Command = {
   run: async (values) => runAgent(withWatched(values)),
 };
 
-/** systemd's own variable will not do: that directory may be shared with other agents, or end with the process. */
 const TEXTFILE_JOB = 'textfile';
 const LINUX_SWITCHES = ['connections', 'certificates', 'count-logs', 'journal', 'node-metrics'];
 
@@ -231,6 +230,7 @@ const createCollector = (directory: string, ports: ProcCollectorPorts) =>
 
 /** Two agents in one directory would remove each other's rows. The lock ends with the process. */
 function lockRuntimeDirectory(disk: Disk, warn: (message: string) => void): string | undefined {
+  // systemd's own variable will not do: that directory may be shared with other agents, or end with the process.
   const path = process.env['VEDETTE_RUNTIME_DIRECTORY'];
   if (!path) return undefined;
   try {
