@@ -82,7 +82,8 @@ export async function survey(checkout: string): Promise<Names> {
 
     await up.until('it is ready', (output) => output.includes('vedette ready'));
     await up.until('the agent reports', async () => (await routes.seriesNames(broker, HOST, METRIC)).length > 0);
-    const endWebSocket = await surveyWebSocket(dashboard, names);
+    await up.until('the host has its job', () => hasJob(broker));
+    const webSocket = await surveyWebSocket(dashboard, names);
     await json(`${broker}/api/v1/alerts/receivers/ops`, 'PUT', { url: `${webhook}/alerts`, dashboard });
     for (const name of ['stays', 'ends']) await json(`${broker}/api/v1/alerts/rules/${name}`, 'PUT', FIRING);
     await json(`${broker}/api/v1/checks/site`, 'PUT', { url: `${webhook}/site`, every: '1s' });
@@ -121,7 +122,8 @@ export async function survey(checkout: string): Promise<Names> {
     await surveyJsonOutput(client, names, await onCall.onCallCommands(work, broker, webhook, alertId));
     await surveyJsonOutput(client, names, await clientCommands(work, broker));
     await surveyJsonOutput(client, names, await services.bucketCommands(work));
-    endWebSocket();
+    await up.until('the WebSocket shows the end of the alert', () => webSocket.hasSeenEnd(alertId));
+    webSocket.end();
     await services.withStoppedService(up, address(1), broker, async () => {
       for (const call of Object.values(calls)) await services.surveyServices(call);
       await surveyJsonOutput(client, names, services.SERVICE_COMMANDS);
@@ -141,6 +143,12 @@ export async function survey(checkout: string): Promise<Names> {
   }
   await surveyJsonOutput(program, names, { 'cluster recover': ['--data', join(work, 'backup'), '--id', 'broker-1'] });
   return names;
+}
+
+/** The first scrape adds the label `job` to the host, and so to many answers. */
+async function hasJob(broker: string): Promise<boolean> {
+  const { jobs = [] } = await json<{ jobs?: unknown[] }>(`${broker}/api/v1/hosts/${HOST}`);
+  return jobs.length > 0;
 }
 
 /** These calls add faults, tokens and members, so they come last. */

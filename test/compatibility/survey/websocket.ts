@@ -8,8 +8,14 @@ const QUERY = { op: 'subscribe', metric: METRIC, fn: 'max', hosts: ['web-*'], wi
 const PROMQL = 'system_memory_utilization_ratio';
 const ROWS = { op: 'subscribe', hosts: [HOST], metrics: [METRIC], cursor: null, backfillMs: 60_000, events: true };
 
-/** The messages are noted until the function that it returns is called. */
-export async function surveyWebSocket(url: string, names: Names): Promise<() => void> {
+export interface WebSocketSurvey {
+  /** True once a message has listed this alert among the ended ones. */
+  hasSeenEnd(alertId: string): boolean;
+  /** The messages are noted until this is called. */
+  end(): void;
+}
+
+export async function surveyWebSocket(url: string, names: Names): Promise<WebSocketSurvey> {
   const address = `${url.replace('http', 'ws')}/api/v1/stream`;
   const [socket, binary] = [new WebSocket(address), new WebSocket(address, 'vedette.v1.proto')];
   await Promise.all([once(socket, 'open'), once(binary, 'open')]);
@@ -17,8 +23,15 @@ export async function surveyWebSocket(url: string, names: Names): Promise<() => 
   binary.send(JSON.stringify({ ...ROWS, id: 'rows' }));
 
   const send = (message: object) => socket.send(JSON.stringify(message));
+  const ended = new Set<string>();
   socket.on('message', (text: Buffer) => {
-    const message = JSON.parse(text.toString()) as { op: string; id?: string; cursor?: string };
+    const message = JSON.parse(text.toString()) as {
+      op: string;
+      id?: string;
+      cursor?: string;
+      past?: { id: string }[];
+    };
+    for (const { id } of message.past ?? []) ended.add(id);
     names.add(`websocket ${message.op}`, fieldsOf(message));
     // An unknown operation or parameter only adds an error, so the absence of errors has a name, too.
     if (message.op === 'error' && message.id !== 'wrong') names.fail('websocket', text.toString());
@@ -46,8 +59,11 @@ export async function surveyWebSocket(url: string, names: Names): Promise<() => 
   send({ op: 'subscribe', id: 'alerts', kind: 'alerts', everyMs: 1000 });
   send({ ...ROWS, id: 'wrong', delivery: 'never' });
   send({ op: 'ping' });
-  return () => {
-    if (!names.problems.some((problem) => problem.startsWith('websocket:'))) names.add('websocket', ['(no errors)']);
-    for (const each of [socket, binary]) each.terminate();
+  return {
+    hasSeenEnd: (alertId) => ended.has(alertId),
+    end() {
+      if (!names.problems.some((problem) => problem.startsWith('websocket:'))) names.add('websocket', ['(no errors)']);
+      for (const each of [socket, binary]) each.terminate();
+    },
   };
 }
