@@ -163,7 +163,7 @@ export function changesIn(snapshot: HostPlanSnapshot, name: string, plannedMs: M
   const endMs = value.packages === 'installed' ? context.installedMs : OPEN;
   const packages: PlannedChange = {
     kind: 'packages',
-    text: `${name} was installing packages at ${clockText(context.installingMs)}`,
+    text: `${name} was changing packages at ${clockText(context.installingMs)}`,
     untilMs: context.installingMs + plannedMs,
     failsUntilMs: endMs,
     silentUntilMs: endMs,

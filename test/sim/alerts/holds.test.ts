@@ -46,6 +46,7 @@ async function watched(page: Record<string, number>, readsFormats = [...FEATURES
       .list()
       .alerts.filter((alert) => alert.rule === rule);
   return {
+    alerts,
     alertsOf,
     put: (name: string, rule: object) => ask(alerts().putRule(name, rule, undefined)),
     find: (services: HostService[]) =>
@@ -95,12 +96,16 @@ test('an overload holds a critical rule for three minutes, and a warning for as 
 
 test('a hold lists only some alerts of a fleet, and its time does not count toward `for`', async () => {
   const page = Object.fromEntries(Array.from({ length: 100 }, (_, shop) => [`orders{shop=${shop}}`, 1]));
-  const { news, put, alertsOf } = await watched(page);
+  const { news, put, alerts, alertsOf } = await watched(page);
   await put('mild', { ...FEW_ORDERS, for: '2m' });
   await news(60, true);
   for (const series of Object.keys(page)) page[series] = 0;
   await news(150, true);
   assert.is(alertsOf('mild').length, 20);
+  assert.throws(
+    () => alerts().explain('mild/shop=99'),
+    /lists only 20 held alerts\. Others may be held too, until \S+Z: the brokers are in trouble/,
+  );
   assert.equal(await news(90), []);
   assert.is((await news(150)).filter((rule) => rule === 'mild').length, 100);
 });

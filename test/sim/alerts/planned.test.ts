@@ -183,7 +183,7 @@ test('installations that follow each other hold an outage for no longer than the
     assert.equal(await news(20), []);
   }
   shop.changePackage();
-  assert.match((await news(30)).join(), /shop was installing packages at 03:1[34] UTC\. \| Redis on shop is down/);
+  assert.match((await news(30)).join(), /shop was changing packages at 03:1[34] UTC\. \| Redis on shop is down/);
 });
 
 test('a lock that is stuck gets the limit once, and an alert that fires stays', async () => {

@@ -17,6 +17,7 @@ import { ruleJson } from '../../../core/alerts/rules/rule.ts';
 import { adviceOf } from '../../../core/alerts/rules/text.ts';
 import { remembered } from '../../../core/base/cached.ts';
 import { failedPrecondition, notFound } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
 import type { vedette } from '../../../core/data/proto/proto.ts';
 import { forEachConcurrently } from '../../../streams/concurrency.ts';
 import type { AlertJson, Alerts } from '../alerts.ts';
@@ -69,12 +70,22 @@ function describer(dispatch: Dispatch): (alert: AgreedAlert) => AlertJson {
   };
 }
 
+/** A hold that covers a fleet records only some alerts of each rule (apply-reading.ts). They have the reason and the deadline of the others. */
+function unlistedText(active: Iterable<AgreedAlert>, id: string): string | undefined {
+  const holds = [...active].flatMap(
+    ({ rule, firedMs, hold }) => (id.startsWith(`${rule}/`) && firedMs === 0 && hold) || [],
+  );
+  const [last] = holds.sort((a, b) => b.untilMs - a.untilMs);
+  if (last === undefined || holds.length < limits.alerts.holds.perRuleMax) return undefined;
+  return `its rule lists only ${holds.length} held alerts. Others may be held too, until ${new Date(last.untilMs).toISOString()}: ${last.text}`;
+}
+
 /** @throws VedetteError NOT_FOUND */
 export function findAlert({ alerts }: Pick<Dispatch, 'alerts'>, id: string): AgreedAlert {
   const alert = activeAlert(alerts, id) ?? alerts.past.findLast((each) => alertId(each) === id);
   if (alert !== undefined) return alert;
-  const message = `there is no alert ${JSON.stringify(id)}; "vedette alerts list" shows the ids`;
-  throw notFound('id', message);
+  const advice = unlistedText(alerts.active.values(), id) ?? '"vedette alerts list" shows the ids';
+  throw notFound('id', `there is no alert ${JSON.stringify(id)}; ${advice}`);
 }
 
 /** @throws VedetteError NOT_FOUND, or FAILED_PRECONDITION if the alert has ended or has not fired. */

@@ -7,12 +7,13 @@
 //   hold          it stays pending until a recorded deadline, for example because its host has announced a reboot
 //   replacement   a user's alert tells the same. If that has reached nobody, for 15 minutes at most
 //   inhibition    a message about the cause has named it
-//   cause         such a message is on its way, or a cause may be about to fire. That takes 5 minutes at most
+//   cause         such a message is on its way, for 5 minutes at most. Or a cause or a user's alert may be about to come (awaited.ts)
 import type { Millis } from '../../base/ids.ts';
 import { limits } from '../../base/limits.ts';
 import { durationText } from '../../base/text/units.ts';
 import { type AgreedAlert, hostOrSubject } from '../alert-log.ts';
 import type { AtReceiver } from './at-receiver/at-receiver.ts';
+import type { Awaited } from './at-receiver/awaited.ts';
 import { isNamedAt, raisedAt } from './at-receiver/reach.ts';
 import type { Routable, SendState } from './at-receiver/state.ts';
 import { rostersOf } from '../on-call/roster.ts';
@@ -92,27 +93,32 @@ const condition: Stage = {
     state === 'pending' ? sinceMs + (rules.get(rule)?.forMs ?? 0) : undefined,
 };
 
+/** A user's `for` may keep a short outage quiet, but not a long one. */
+const isLong: Ask<boolean> = ({ firedMs }, _, { now }) => now - firedMs >= limits.alerts.inhibitions.longMs;
+
 const replacement: Stage = {
   name: 'replacement',
   stops: (_, { replaced }) => replaced !== undefined,
   reason(_, { replaced }) {
-    const { by, awaited, isSettled } = replaced ?? {};
-    if (awaited !== undefined) return `it waits for the rule ${awaited}, which may replace it`;
+    const { by, isSettled } = replaced ?? {};
     if (by === undefined) return 'an alert that replaced it has just ended';
     if (isSettled) return `it is replaced by ${nameOf(by)}`;
     return `it is put off by ${nameOf(by)}, which replaces it but is ${by.state === 'firing' ? 'held back' : by.state}`;
   },
   until: (_, { replaced }) => replaced?.untilMs,
-  // A user's `for` may keep a short outage quiet, but not a long one.
-  onlyDelays: (alert, { replaced }, { now }) =>
-    replaced?.untilMs !== undefined && now - alert.firedMs >= limits.alerts.inhibitions.longMs,
+  onlyDelays: (alert, at, state) => at.replaced?.untilMs !== undefined && isLong(alert, at, state),
 };
 
+const awaitedText = ({ what, replaces }: Awaited): string =>
+  replaces
+    ? `it waits for the rule ${what}, which may replace it`
+    : `it waits for a sign that what it depends on still works (${what})`;
+
 const heldText: Ask<string> = (alert, { name, held }, state) => {
-  const hold = held?.hold;
-  if (hold === undefined) return `it waits for a sign that what it depends on still works (${alert.ties?.awaits})`;
+  if (held === undefined) return '';
+  const { hold } = held;
   const place = `it is ${hold.row.onlyAwaits ? 'part of the outage of' : 'held back by'} ${nameOf(hold.cause)}`;
-  if (held?.isOwed) return `${place}, and the next message about ${hold.root.rule} names it`;
+  if (held.isOwed) return `${place}, and the next message about ${hold.root.rule} names it`;
   return isNamedAt(alert, name, state.stateAt(name))
     ? `${place}, and was named in the message about ${hold.root.rule}`
     : place;
@@ -140,11 +146,11 @@ export const escalation: Stage = {
 
 const cause: Stage = {
   name: 'cause',
-  stops: (_, { held }) => held?.untilMs !== undefined,
-  reason: heldText,
-  until: (_, { held }) => held?.untilMs,
+  stops: (_, { held, awaited }) => (awaited ?? held)?.untilMs !== undefined,
+  reason: (alert, at, state) => (at.awaited ? awaitedText(at.awaited) : heldText(alert, at, state)),
+  until: (_, { held, awaited }) => (awaited ?? held)?.untilMs,
   // Only the law is worth an end of what was never told.
-  onlyDelays: (alert) => isCritical(alert),
+  onlyDelays: (alert, at, state) => isCritical(alert) && (!at.awaited?.replaces || isLong(alert, at, state)),
 };
 
 export const STAGES: readonly Stage[] = [

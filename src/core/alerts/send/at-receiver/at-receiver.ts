@@ -4,6 +4,7 @@
 import type { AgreedAlert } from '../../alert-log.ts';
 import { isWorseSince } from '../../inhibitions/naming.ts';
 import type { Timed } from '../stand-ins.ts';
+import { type Awaited, awaitedAt, givesWay } from './awaited.ts';
 import { type Held, heldAt } from './held.ts';
 import { isDue, isSpared, reaches } from './reach.ts';
 import { type Replaced, replacedAt } from './replaced.ts';
@@ -15,6 +16,7 @@ export interface AtReceiver {
   readonly isRouted: boolean;
   readonly replaced?: Replaced | undefined;
   readonly held?: Held | undefined;
+  readonly awaited?: Awaited | undefined;
   /** True if the receiver's `after` and its shift let it get one of these alerts now. */
   readonly isDue?: boolean;
 }
@@ -24,7 +26,11 @@ export function wouldGet(alert: AgreedAlert, name: string, state: SendState): bo
   const sentMs = alert.deliveries.find(({ receiver }) => receiver === name)?.atMs ?? 0;
   const isKnown = alert.notified.includes(name) && !isWorseSince(alert, sentMs, state.now);
   const isNews = state.duty.isOpen(alert, name) && !isKnown && isLoud(alert, state);
-  return isNews && replacedAt(alert, name, state) === undefined && heldAt(alert, name, state) !== undefined;
+  return (
+    isNews &&
+    !givesWay(alert, name, state) &&
+    (heldAt(alert, name, state) ?? awaitedAt(alert, name, state)) !== undefined
+  );
 }
 
 function speaksFor(cause: Timed, name: string, state: SendState, test: (held: AgreedAlert) => boolean): boolean {
@@ -47,6 +53,7 @@ export function atReceiver(alert: Routable, name: string, state: SendState): AtR
     isRouted,
     replaced: replacedAt(alert, name, state),
     held: heldAt(alert, name, state),
+    awaited: awaitedAt(alert, name, state),
     isDue: (isChosen && isDue(alert, name, state)) || speaksFor(alert, name, state, (held) => isDue(held, name, state)),
   };
 }

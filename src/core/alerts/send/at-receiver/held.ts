@@ -8,24 +8,19 @@ import { isCritical } from '../../../base/severity.ts';
 import { type Hold, isPartOfRoot } from '../../inhibitions/hold.ts';
 import { isHarm } from '../../inhibitions/outage.ts';
 import { kindOf } from '../../receivers/all.ts';
+import { givesWay } from './awaited.ts';
 import { isOwed, isRefusedBy, reaches } from './reach.ts';
-import { replacedAt } from './replaced.ts';
 import { ageOf, type SendState, type Told } from './state.ts';
 
 export interface Held {
-  /** Undefined while the alert waits for a cause that may be about to fire (inhibitions/prospects.ts). */
-  readonly hold: Hold | undefined;
+  readonly hold: Hold;
   /** True if the next message about the root must name it. */
   readonly isOwed: boolean;
   /** Undefined if it needs no message of its own for as long as it is held. */
   readonly untilMs: Millis | undefined;
 }
 
-const { outageMs, wait } = limits.alerts.inhibitions;
-
-/** The record of a wait is a round behind the alert for which it waits. */
-const awaitsCause = ({ ties }: Told, { alerts }: SendState): boolean =>
-  Boolean(ties?.awaits) && !alerts.active.get(ties?.awaits ?? '')?.firedMs;
+const { outageMs } = limits.alerts.inhibitions;
 
 /** A root that has ended sends no reminders. And whoever has got its end believes that visitors are served. */
 function hasOutlasted(alert: Told, { root }: Hold, name: string, state: SendState): boolean {
@@ -43,9 +38,7 @@ export function heldAt(alert: Told, name: string, state: SendState): Held | unde
   const receiver = receivers.get(name);
   if (receiver !== undefined && kindOf(receiver).managesAlerts) return undefined;
   const hold = holdOf(alert);
-  if (hold === undefined)
-    return awaitsCause(alert, state) ? { hold, isOwed: false, untilMs: alert.firedMs + wait.maxMs } : undefined;
-  if (hasOutlasted(alert, hold, name, state)) return undefined;
+  if (hold === undefined || hasOutlasted(alert, hold, name, state)) return undefined;
   const { root, row } = hold;
   const settled: Held = { hold, isOwed: isOwed(alert, name, state), untilMs: undefined };
   const knows = alert.notified.includes(name);
@@ -59,8 +52,7 @@ export function heldAt(alert: Told, name: string, state: SendState): Held | unde
   // An offline host gives no news for a reminder.
   if ((row.isOwnHost && knows) || isTakenWithRoot || !settled.isOwed) return settled;
 
-  const isReplaced = replacedAt(root, name, state) !== undefined;
-  const senders = isReplaced ? replacing(root).filter((other) => duty.chooses(other, name)) : [root];
+  const senders = givesWay(root, name, state) ? replacing(root).filter((other) => duty.chooses(other, name)) : [root];
   const reaching = senders.filter((sender) => reaches(sender, alert, name, state));
   // The end of the root names a warning.
   const isEnding = root.state === 'recovering' && !isCritical(alert);

@@ -11,15 +11,13 @@ import { SENT_AS_CRITICAL } from '../../inhibitions/naming.ts';
 import { kindOf } from '../../receivers/all.ts';
 import { isServiceDown } from '../../rules/meaning.ts';
 import { replacementOf } from '../../rules/replacement.ts';
-import { awaitedRule, awaitsOwnEnd, type Timed } from '../stand-ins.ts';
+import { awaitsOwnEnd, type Timed } from '../stand-ins.ts';
 import { canCarry, isNamedAt } from './reach.ts';
 import type { SendState, Told } from './state.ts';
 
 export interface Replaced {
-  /** The user's alert. Undefined if it has just ended, or has not begun. */
+  /** The user's alert. Undefined if it has just ended. */
   readonly by: AgreedAlert | undefined;
-  /** The rule whose alert may be about to begin. */
-  readonly awaited: string | undefined;
   /** False while the other alert has reached nobody. */
   readonly isSettled: boolean;
   /** Undefined for an alert that may wait without a limit. */
@@ -77,10 +75,12 @@ export function isRaisedAt(other: AgreedAlert, name: string, state: SendState): 
   return wasRaised(other, name) ?? [...known, ...coming].some(standsInFor);
 }
 
-/** A short recovery does not begin the time anew. */
-function putOffUntil(alert: Timed, { inhibitor }: SendState): Millis | undefined {
-  if (!isCritical(alert) || alert.firedMs === 0) return undefined;
-  return inhibitor.episodeOf(alert).beganMs + (alert.firedMs - alert.beganMs) + putOffMs;
+/** Undefined if a user's alert may no longer put this one off. A short recovery does not begin the time anew. */
+export function putOff(alert: Timed, { inhibitor, now }: SendState): Pick<Replaced, 'untilMs'> | undefined {
+  if (!isCritical(alert) || alert.firedMs === 0) return { untilMs: undefined };
+  const untilMs = inhibitor.episodeOf(alert).beganMs + (alert.firedMs - alert.beganMs) + putOffMs;
+  // Far too much is left if the clock was set back.
+  return untilMs <= now || untilMs - now > 2 * putOffMs ? undefined : { untilMs };
 }
 
 export function replacedAt(alert: Told, name: string, state: SendState): Replaced | undefined {
@@ -93,13 +93,9 @@ export function replacedAt(alert: Told, name: string, state: SendState): Replace
       ? other.state === 'firing' || (other.state !== 'silenced' && other.deliveries.length > 0)
       : isNamedAt(other, name, state);
   const sent = others.find((other) => other.notified.includes(name) || isSent(other));
-  if (sent !== undefined) return { by: sent, awaited: undefined, isSettled: true, untilMs: undefined };
+  if (sent !== undefined) return { by: sent, isSettled: true, untilMs: undefined };
   const [by] = others;
-  const awaited = by === undefined ? awaitedRule(alert, name, state)?.rule.name : undefined;
   const isEnding = all.length === 0 && awaitsOwnEnd(alert, now);
-  if (by === undefined && awaited === undefined && !isEnding) return undefined;
-  const untilMs = putOffUntil(alert, state);
-  // Far too much is left if the clock was set back.
-  const isOver = untilMs !== undefined && (untilMs <= now || untilMs - now > 2 * putOffMs);
-  return isOver ? undefined : { by, awaited, isSettled: false, untilMs };
+  const limit = by !== undefined || isEnding ? putOff(alert, state) : undefined;
+  return limit && { ...limit, by, isSettled: false };
 }
