@@ -71,6 +71,16 @@ test('imported days are found at once, count once, get files of their own, and s
   assert.equal(await count(world, 'web-1'), [13]);
 });
 
+test('the last samples of an import become a file half a minute later, also in a shard without live samples', async () => {
+  const world = await started();
+  await importUp(world, 'gone', [world.clock.now() - DAY_MS]);
+  await world.advance(35_000);
+  assert.equal(
+    world.ids.map((id) => storedParts(world, id).length),
+    [1, 1, 1],
+  );
+});
+
 test('even its newest samples bring no host online, raise no alert, and take no room from live series', async () => {
   const world = await started();
   for (const round of [0, 1, 2]) {

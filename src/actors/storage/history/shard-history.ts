@@ -9,7 +9,7 @@ import type { AppliedEntry } from '../../../core/data/model/frame.ts';
 import { type HostEntry, createEntryFilter, timesOf } from '../../../core/data/history/host-entries.ts';
 import type { Part } from '../../../core/data/history/files.ts';
 import { LogSections } from '../../../core/data/history/log-sections.ts';
-import { type CutEntry, PartCutter } from '../../../core/data/history/part-cutter.ts';
+import { type CutEntry, IMPORT_PAUSE_MS, PartCutter } from '../../../core/data/history/part-cutter.ts';
 import { joinTimes, NO_TIMES, type PartTimes, timesOfEntry } from '../../../core/data/history/part-times.ts';
 import type { LogIndex, Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
@@ -76,6 +76,31 @@ function cutEntryOf(entry: AppliedEntry, { values, oldestMs, oldBytes }: PartTim
   return { index, stampMs, values, isMove, importedMs, live };
 }
 
+async function selectFromLog(
+  shard: Shard,
+  parts: readonly Part[],
+  selection: Unstored,
+  pace: Pace,
+): Promise<HostEntry[]> {
+  const { hosts, startMs, endMs, isWanted } = selection;
+  // Sending all series to the child process would block this one for seconds if many parts are waiting.
+  const select = createEntryFilter(isWanted);
+  const found: HostEntry[] = [];
+  for (const part of parts) {
+    const next = rowsOfPart(shard, part);
+    for (let entries = await next(); entries !== null; entries = await next())
+      for (const entry of entries) {
+        const times = timesOf(entry);
+        const isInRange = (times[0] ?? 0) <= endMs && (times[times.length - 1] ?? 0) >= startMs;
+        const selected = isInRange && hosts.has(entry.host) ? await runPaced(select(entry), pace) : null;
+        if (selected !== null) found.push(selected);
+        const wait = pace(100);
+        if (wait !== null) await wait;
+      }
+  }
+  return found;
+}
+
 export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
   const { shard, store, clock, random } = ports;
   // Entries that left the log before this broker kept a history are skipped: their rows are lost.
@@ -91,6 +116,7 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
   let stopped = false;
   let retry: Timer | null = null;
   let readAgain: Timer | null = null;
+  let importEnd: Timer | null = null;
   /** The first entry that left the log before it was read, because this broker has received a snapshot. */
   let firstLost: LogIndex | null = null;
 
@@ -134,12 +160,23 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
         open = NO_TIMES;
         machine.send({ type: 'ended', at: clock.monotonic() });
       }
+      if (next.entry.imported) awaitImportEnd();
       if (open.oldestMs === Number.POSITIVE_INFINITY) rowsFrom = index;
       open = joinTimes(open, times);
       if (values > 0) sections.add({ first: index, last: index, oldestMs, values }, cutter.first);
     }
     release();
     if (reader.isBehind) reader.readMore();
+  }
+
+  /** Queries take four times as long while they read an import from the log. The second is for the difference between the clocks. */
+  function awaitImportEnd(): void {
+    importEnd?.cancel();
+    importEnd = clock.after(IMPORT_PAUSE_MS + 1_000, endHour);
+  }
+
+  function endHour(): void {
+    if (reader?.isBehind === false && cutter.endsAt(clock.now())) shard.markTime();
   }
 
   /** Stored entries, and entries without rows, may leave the log and snapshots. */
@@ -199,37 +236,21 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
       return reader?.isBehind === false ? oldestWaiting() : Number.NEGATIVE_INFINITY;
     },
     follow,
-    endHour() {
-      if (reader?.isBehind === false && cutter.endsAt(clock.now())) shard.markTime();
-    },
-    async recent({ hosts, startMs, endMs, isWanted }, pace) {
+    endHour,
+    async recent(selection, pace) {
       // The notification of the latest entries may still be on its way.
       follow();
-      const toRead = sections.before(endMs + 1);
+      const toRead = sections.before(selection.endMs + 1);
       // Entries that the reader has not seen yet may have old rows, too.
       if (reader?.isBehind === true) toRead.push({ first: reader.position + 1, last: shard.appliedIndex });
-      // Sending all series to the child process would block this one for seconds if many parts are waiting.
-      const select = createEntryFilter(isWanted);
-      const found: HostEntry[] = [];
-      for (const part of toRead) {
-        const next = rowsOfPart(shard, part);
-        for (let entries = await next(); entries !== null; entries = await next())
-          for (const entry of entries) {
-            const times = timesOf(entry);
-            const isInRange = (times[0] ?? 0) <= endMs && (times[times.length - 1] ?? 0) >= startMs;
-            const selected = isInRange && hosts.has(entry.host) ? await runPaced(select(entry), pace) : null;
-            if (selected !== null) found.push(selected);
-            const wait = pace(100);
-            if (wait !== null) await wait;
-          }
-      }
-      return found;
+      return selectFromLog(shard, toRead, selection, pace);
     },
     stop() {
       stopped = true;
       machine.stop();
       retry?.cancel();
       readAgain?.cancel();
+      importEnd?.cancel();
       reader?.close();
     },
   };

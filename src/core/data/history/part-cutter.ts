@@ -30,7 +30,7 @@ export interface CutEntry {
 }
 
 /** An import has ended after a pause of this length. Shorter ones are usual while it serves other shards. */
-const IMPORT_PAUSE_MS = 30_000;
+export const IMPORT_PAUSE_MS = 30_000;
 
 export class PartCutter {
   readonly #valuesMax: number;
