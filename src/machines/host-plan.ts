@@ -14,7 +14,7 @@ import { assign, type SnapshotFrom, setup } from 'xstate';
 import type { Millis } from '../core/base/ids.ts';
 import { limits } from '../core/base/limits.ts';
 import { durationText } from '../core/base/text/units.ts';
-import type { AnnouncedEvent } from '../core/features/annotations/announcement.ts';
+import { type AnnouncedEvent, CHANGING_PACKAGES } from '../core/features/annotations/announcement.ts';
 
 /** Times are by the wall clock. */
 interface HostPlanContext {
@@ -163,7 +163,7 @@ export function changesIn(snapshot: HostPlanSnapshot, name: string, plannedMs: M
   const endMs = value.packages === 'installed' ? context.installedMs : OPEN;
   const packages: PlannedChange = {
     kind: 'packages',
-    text: `${name} was changing packages at ${clockText(context.installingMs)}`,
+    text: `${name} ${CHANGING_PACKAGES} at ${clockText(context.installingMs)}`,
     untilMs: context.installingMs + plannedMs,
     failsUntilMs: endMs,
     silentUntilMs: endMs,

@@ -14,7 +14,7 @@ import type { Json } from '../../../src/actors/base/api/table/json.ts';
 import type { Alert } from '../../../src/core/alerts/alert-log.ts';
 import { builtInRules } from '../../../src/core/alerts/rules/built-in.ts';
 import { NO_TIES } from '../../../src/core/alerts/inhibitions/ties.ts';
-import { lastChangeText, recentChangeText } from '../../../src/core/alerts/causes/recent-change.ts';
+import { announcedText, lastChangeText, recentChangeText } from '../../../src/core/alerts/causes/recent-change.ts';
 import type { Rule } from '../../../src/core/alerts/rules/rule.ts';
 import type { ChangeKind, StoredChange, Verb } from '../../../src/core/features/annotations/host-change.ts';
 import { compareVersions } from '../../../src/core/features/annotations/packages.ts';
@@ -377,6 +377,24 @@ test('a site and a check state the last change of their host before the first ba
   const check = { rule: 'check-down', host: '', ties: { ...NO_TIES, host: 'web-1' }, beganMs: NOW, onsetMs: 0 };
   assert.match(said(upgrade.slice(1), check), '`docker.service` was restarted on web-1, as this began.');
   assert.equal([said([]), said([reload], { rule: 'disk-full' })], ['', '']);
+});
+
+test('a site that has waited for a change of packages says so once, by their names if it knows them', () => {
+  const CHANGING = 'web-1 was changing packages at 03:11 UTC';
+  const SHUT_DOWN = 'web-1 was shut down at 03:11 UTC and has not come back';
+  function said(text: string, removedAgoMs: number, tellsLastChange = true): string {
+    const atMs = NOW - removedAgoMs;
+    const things = [{ name: 'php-redis', verb: 'removed' as const, detail: '', atMs }];
+    const change: StoredChange = { host: 'web-1', kind: 'packages', atMs, things, count: 1 };
+    const hold = { kind: 'planned', text, untilMs: 0 };
+    const alert = { rule: 'requests-failing', host: 'web-1', beganMs: NOW, onsetMs: NOW, hold } as Alert;
+    const sources = { changesOf: () => [change], annotationsIn: () => [], hostOf: () => undefined };
+    return announcedText(alert, sources, tellsLastChange);
+  }
+  assert.is(said(CHANGING, 2_000), '');
+  assert.is(said(CHANGING, 24 * 60 * MINUTE), `${CHANGING}.`);
+  assert.is(said(CHANGING, 2_000, false), `${CHANGING}.`);
+  assert.is(said(SHUT_DOWN, 2_000), `${SHUT_DOWN}.`);
 });
 
 test('versions are in the order of dpkg', () => {

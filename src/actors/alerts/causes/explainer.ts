@@ -5,6 +5,7 @@
 import { type AgreedAlert, alertId, explanationToProto } from '../../../core/alerts/alert-log.ts';
 import { explanationOf, isExplainable, questionAbout, withFindings } from '../../../core/alerts/causes/explanation.ts';
 import {
+  announcedText,
   changeSourcesOf,
   concernedHost,
   lastChangeText,
@@ -48,9 +49,9 @@ function wholeExplanation(
 ) {
   const sources = changeSourcesOf(ports.state.documents, (host) => ports.list.hosts().get(host));
   const found = explanationOf(alert, rule, answer, sources.hostOf(alert.host));
-  const announced = alert.hold?.kind === 'planned' ? `${alert.hold.text}.` : '';
-  const tied = recentChangeText(alert, rule, found, waits?.waitsFor ?? [], sources) || announced;
   const last = rule.isSymptom || meansDown(rule) ? lastChangeText(alert, sources) : '';
+  const tied =
+    recentChangeText(alert, rule, found, waits?.waitsFor ?? [], sources) || announcedText(alert, sources, last !== '');
   return withFindings(found, { waits, tied, last }, alert);
 }
 

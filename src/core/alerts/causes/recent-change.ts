@@ -3,6 +3,7 @@
 //
 // Anything on a host can break its sites and checks. So their alerts state its last change as a fact, and do not call it the cause.
 import { type Annotation, annotationKind, idStartOf, isAbout } from '../../features/annotations/annotation.ts';
+import { CHANGING_PACKAGES } from '../../features/annotations/announcement.ts';
 import {
   type ChangedThing,
   changesOfHost,
@@ -167,10 +168,9 @@ export function recentChangeText(
   return best === undefined ? '' : `${best.text} at ${new Date(best.atMs).toISOString().slice(11, 16)} UTC.`;
 }
 
-/** Such as "Last change: `shop.service` was reloaded on web-1, 40 s before this began."; '' unless the alert is about a site or a check. */
-export function lastChangeText(alert: Alert, sources: ChangeSources): string {
+function lastChangeOf(alert: Alert, sources: ChangeSources): (Candidate & { kind: string; agoMs: Millis }) | undefined {
   const host = concernedHost(alert);
-  if (!isAboutRequests(alert) || host === '') return '';
+  if (!isAboutRequests(alert) || host === '') return undefined;
   const onsetMs = alert.onsetMs || alert.beganMs;
   const skewMs = sources.hostOf(host)?.clockSkewMs ?? 0;
   const changes = sources.changesOf(host).flatMap((change) => {
@@ -187,8 +187,23 @@ export function lastChangeText(alert: Alert, sources: ChangeSources): string {
   // An upgrade or a deploy says more than the restart that follows it.
   const orderOf = ({ kind, atMs }: (typeof notes)[number]) => atMs - (kind === 'restart' ? afterStartMs : 0);
   const [last] = [...changes, ...notes].sort((a, b) => orderOf(b) - orderOf(a));
+  return last && { ...last, agoMs: onsetMs - last.atMs };
+}
+
+/** Such as "Last change: `shop.service` was reloaded on web-1, 40 s before this began."; '' unless the alert is about a site or a check. */
+export function lastChangeText(alert: Alert, sources: ChangeSources): string {
+  const last = lastChangeOf(alert, sources);
   if (last === undefined) return '';
-  const when = onsetMs - last.atMs < stoppedMs ? 'as' : `${ageText(onsetMs - last.atMs)} before`;
-  const what = last.kind === 'boot' ? `${instanceName(host)} booted` : `${last.text} on ${instanceName(host)},`;
+  const name = instanceName(concernedHost(alert));
+  const when = last.agoMs < stoppedMs ? 'as' : `${ageText(last.agoMs)} before`;
+  const what = last.kind === 'boot' ? `${name} booted` : `${last.text} on ${name},`;
   return `${LAST_CHANGE}${what} ${when} this began.`;
+}
+
+/** The planned change that has held the alert; '' if the last change says the same, with the names of the packages. */
+export function announcedText(alert: Alert, sources: ChangeSources, tellsLastChange: boolean): string {
+  if (alert.hold?.kind !== 'planned') return '';
+  const last =
+    tellsLastChange && alert.hold.text.includes(CHANGING_PACKAGES) ? lastChangeOf(alert, sources) : undefined;
+  return last?.kind === 'packages' && last.agoMs < beforeMs ? '' : `${alert.hold.text}.`;
 }

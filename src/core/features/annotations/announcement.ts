@@ -7,6 +7,8 @@ import type { StoredKind } from '../control/document-kind.ts';
 const EVENTS = ['shutdown', 'boot', 'installing', 'installed'] as const;
 export type AnnouncedEvent = (typeof EVENTS)[number];
 
+export const CHANGING_PACKAGES = 'was changing packages';
+
 /** Times are by the brokers' clock. */
 export interface Announcement {
   readonly host: string;
