@@ -81,9 +81,38 @@ function createWorld(clock: Clock) {
   return { world, service, lacking };
 }
 
+/** The open streams of events, each with the function that ends it. */
+function createStreams() {
+  const followers = new Map<(event: unknown) => void, () => void>();
+  /** The events that are on their way; null while they arrive at once. */
+  let delayed: object[] | null = null;
+
+  function send(event: object): void {
+    if (delayed !== null) delayed.push(event);
+    else for (const hear of followers.keys()) hear(event);
+  }
+
+  /** Returns a function that delivers them. */
+  function delayEvents() {
+    const events: object[] = [];
+    delayed = events;
+    return () => {
+      delayed = null;
+      for (const event of events) send(event);
+    };
+  }
+
+  function endEvents(): void {
+    for (const end of followers.values()) end();
+    followers.clear();
+  }
+
+  return { followers, send, delayEvents, endEvents };
+}
+
 export function createMemoryEngine(clock: Clock) {
   const all = new Map<string, ReturnType<typeof describeContainer>>();
-  const followers = new Map<(event: unknown) => void, () => void>();
+  const { followers, send, delayEvents, endEvents } = createStreams();
   const { world, service, lacking } = createWorld(clock);
   let count = 0;
   const time = () => new Date(clock.now()).toISOString();
@@ -93,7 +122,7 @@ export function createMemoryEngine(clock: Clock) {
   function emit(id: string, Action: string, Attributes = {}): void {
     const event = { Action, Actor: { ID: id, Attributes }, timeNano: clock.now() * 1e6 + 1_000 * (++count % 900) };
     world.events = [...world.events.slice(-255), event];
-    for (const hear of followers.keys()) hear(event);
+    send(event);
   }
 
   function create(name: string, options: RunOptions = {}) {
@@ -170,9 +199,7 @@ export function createMemoryEngine(clock: Clock) {
     create,
     service,
     run: (name: string, options?: RunOptions) => create(name, options).start(),
-    endEvents() {
-      for (const end of followers.values()) end();
-      followers.clear();
-    },
+    delayEvents,
+    endEvents,
   };
 }

@@ -219,6 +219,26 @@ test('the crash of a container with --rm is told until another one has its name,
   assert.equal(problems(), []);
 });
 
+test('a container that is gone before its last events arrive is told if it has crashed, and not if it was stopped', async () => {
+  const { run, pass, told, series, delayEvents } = await watchedHost();
+  const crashed = run('crashed', { rm: true });
+  const stopped = run('stopped', { rm: true });
+  const replaced = run('replaced', { rm: true });
+  await pass(15);
+  const deliver = delayEvents();
+  crashed.exit(4);
+  stopped.stop(1);
+  replaced.exit(4);
+  await pass(45);
+  assert.equal(series('info'), []);
+  run('replaced', { rm: true });
+  await pass(45);
+  deliver();
+  await pass(2);
+  assert.equal(told(), ['crashed failed exit code 4']);
+  assert.equal(series('info', 1), ['shop:1 crashed exited', 'shop:1 replaced running']);
+});
+
 for (const [code, runSeconds] of [
   [1, 1],
   [0, 5],

@@ -168,6 +168,11 @@ function createNames(followed: Map<string, Followed>) {
       if (!isJob(container, history)) removed.set(lastingName(container.name), { container, history });
       if (removed.size > containersMax) removed.delete(removed.keys().next().value ?? '');
     },
+    /** An inspection may find a container gone before its last events arrive. Only they tell how it has ended. */
+    withUnheardEnd(id: string): Known | undefined {
+      for (const one of removed.values()) if (one.container.id === id && !hasEnded(lastStateOf(one))) return one;
+      return undefined;
+    },
     take(heir: Known): void {
       const { id, createdMs, state } = heir.container;
       const name = lastingName(heir.container.name);
@@ -231,8 +236,10 @@ export function createTracker(text: string, boot: string, runsUnit: (unit: strin
   let newsFromMs = heardMs;
 
   function follow(id: string): Followed | undefined {
-    if (!followed.has(id) && followed.size < followedMax)
-      followed.set(id, { container: null, history: newHistory(), hasRun: false, isRemoved: false });
+    if (!followed.has(id) && followed.size < followedMax) {
+      const known = names.withUnheardEnd(id) ?? { container: null, history: newHistory() };
+      followed.set(id, { ...known, hasRun: false, isRemoved: false });
+    }
     if (followed.has(id)) due.add(id);
     return followed.get(id);
   }
