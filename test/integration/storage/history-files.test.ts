@@ -134,22 +134,37 @@ test('calls to a stopped history fail at once', async () => {
   assert.match(await engine.forget('part').then(String, describeError), /this broker is stopping/);
 });
 
+/**
+ * Processes that are killed at the calls in `fatal`, in that order: a few milliseconds into the call, or when it is done.
+ * Its answer never arrives, so each kill breaks a call, however fast the machine is.
+ */
+function killedAt(fatal: string[]): EngineProcesses {
+  const random = createRandom(7);
+  return {
+    spawn(on) {
+      let isDoomed = false;
+      const child = engineProcesses.spawn({
+        ...on,
+        answer: (answer) => (isDoomed ? child.kill() : on.answer(answer)),
+      });
+      const send: EngineProcess['send'] = (call) => {
+        child.send(call);
+        if (isDoomed || call.method !== fatal[0]) return;
+        fatal.shift();
+        isDoomed = true;
+        setTimeout(child.kill, random.integer(0, 40));
+      };
+      return { ...child, send };
+    },
+  };
+}
+
 test('a process that is killed at any moment of writing or merging loses and doubles nothing', async () => {
   const directory = tempDirectory('history-killed');
-  let child: EngineProcess | null = null;
-  const processes: EngineProcesses = {
-    spawn: (on) => (child = engineProcesses.spawn(on)),
-  };
-  const random = createRandom(7);
+  const fatal = ['add', 'write', 'write', 'merge', 'merge', 'add', 'write', 'merge'];
+  const processes = killedAt(fatal);
   let store = open(directory, { engine: startEngine(processes) });
-  let killed = 0;
-  /** Killed sooner or later, a few times. */
   const attempt = async (part: number): Promise<boolean> => {
-    const kill = () => {
-      child?.kill();
-      killed++;
-    };
-    const killing = killed < 8 && random.next() < 0.7 ? setTimeout(kill, random.integer(0, 400)) : undefined;
     try {
       await storePart(store, part);
       await store.tidy(START + 100 * HOUR);
@@ -157,8 +172,6 @@ test('a process that is killed at any moment of writing or merging loses and dou
     } catch (error) {
       assert.match(describeError(error), /the history process has ended/, describeError(error));
       return false;
-    } finally {
-      clearTimeout(killing);
     }
   };
   for (let part = 1; part <= 16; part++) {
@@ -170,7 +183,7 @@ test('a process that is killed at any moment of writing or merging loses and dou
     assert.is(store.storedThrough(0), part);
   }
   await until('everything is counted once', async () => (await count(store).catch(() => 0)) === 16 * ROWS);
-  assert.ok(killed > 0);
+  assert.equal(fatal, []);
   store.stop();
   const names = readdirSync(`${directory}/blocks/raw/shard-0`);
   assert.ok(names.length < 16, 'files were merged');
