@@ -1,7 +1,7 @@
 // Preload this to run the adapters for macOS on Linux. It changes what Node.js says about the system, as libuv's src/unix/darwin.c does:
 // caches count as used memory, and no time is counted for interrupts. /proc and /sys are missing. A test must put a `vm_stat` on the PATH.
 const fs = require('node:fs');
-const { syncBuiltinESMExports } = require('node:module');
+const Module = require('node:module');
 const os = require('node:os');
 
 Object.defineProperty(process, 'platform', { value: 'darwin' });
@@ -19,4 +19,9 @@ for (const calls of [fs, fs.promises])
     const call = calls[name];
     calls[name] = Object.assign((path, ...rest) => call(hidden(path), ...rest), call);
   }
-syncBuiltinESMExports();
+Module.syncBuiltinESMExports();
+
+// esbuild and DuckDB choose a package by the platform, but only their builds for Linux can run here.
+const resolveFilename = Module._resolveFilename;
+Module._resolveFilename = (name, ...rest) =>
+  resolveFilename.call(Module, name.replace(/^(@esbuild\/|@duckdb\/node-bindings-)darwin-/, '$1linux-'), ...rest);
