@@ -21,8 +21,10 @@ export async function freePortBase(count: number, nextBase = randomBase): Promis
     const base = nextBase();
     const claim = await holdPort(base).catch(() => null);
     if (claim === null) continue;
-    const free = await Promise.all(Array.from({ length: count }, (_, at) => isFree(base + at + 1)));
-    if (free.every((yes) => yes)) return base;
+    // One port at a time: on Windows, each listener opens 32 more sockets for its future connections.
+    let free = 0;
+    while (free < count && (await isFree(base + free + 1))) free++;
+    if (free === count) return base;
     claim.close();
   }
   throw new Error(`could not find ${count} consecutive free ports`);
