@@ -1,5 +1,4 @@
 // Finds out from the data directories which founders of a local cluster have left it.
-import { join } from 'node:path';
 import type { Disk } from '../../../actors/base/stores/disk/disk.ts';
 import { readIdentity } from '../../../actors/base/stores/identity.ts';
 
@@ -8,7 +7,7 @@ import { readIdentity } from '../../../actors/base/stores/identity.ts';
  * the other brokers would refuse them.
  */
 export function departedFounders(disk: Disk, data: string, founders: readonly string[]): ReadonlySet<string> {
-  const identities = new Map(founders.map((id) => [id, readIdentity(disk, join(data, id))]));
+  const identities = new Map(founders.map((id) => [id, readIdentity(disk, `${data}/${id}`)]));
   const newest = [...identities.values()]
     .flatMap((identity) => (identity === null ? [] : [identity.memberList]))
     .reduce((best, memberList) => (memberList.index > best.index ? memberList : best), { index: 0, members: {} });
