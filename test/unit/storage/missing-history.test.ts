@@ -1,6 +1,6 @@
-// systems: linux darwin
 // A broker knows which history files it has lost, and when its files will fill the disk. The files are empty blocks on a real disk.
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { sep } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { blockTools } from '../../../src/actors/storage/history/blocks/node-tools.ts';
@@ -69,7 +69,7 @@ function createBroker(retention: Retention = FOREVER, options: Partial<StoreOpti
     restart: () => (broker.store = open()),
     /** @param paths folders, or the beginning of a file's path, such as `history/blocks/raw/shard-0/11-`. */
     remove(...paths: string[]) {
-      const all = readdirSync(data, { recursive: true, encoding: 'utf8' });
+      const all = readdirSync(data, { recursive: true, encoding: 'utf8' }).map((path) => path.replaceAll(sep, '/'));
       for (const path of all.filter((each) =>
         paths.some((one) => each === one || (one.endsWith('-') && each.startsWith(one))),
       ))

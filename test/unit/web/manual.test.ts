@@ -1,7 +1,7 @@
 // level: full
-// systems: linux darwin
 // The manual, as the dashboard shows it.
 import { readdirSync, readFileSync } from 'node:fs';
+import { sep } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { fileOf, htmlOf, sectionsOf } from '../../../web/src/pages/manual/render.ts';
@@ -10,7 +10,7 @@ import { createSearch, wordsOf } from '../../../web/src/pages/manual/search.ts';
 const filesIn = (folder: string, name: RegExp) =>
   readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter((path) => name.test(path))
-    .map((path) => `${folder}/${path}`);
+    .map((path) => `${folder}/${path.replaceAll(sep, '/')}`);
 const files = {
   texts: new Map([...filesIn('docs', /\.md$/), 'CHANGELOG.md'].map((path) => [path, readFileSync(path, 'utf8')])),
   pictures: new Map(filesIn('docs', /\.(svg|webp)$/).map((path) => [path, `/assets/${path}`])),
