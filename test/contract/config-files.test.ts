@@ -1,8 +1,7 @@
-// systems: linux darwin
 // The files of --scrape-config behave alike on disk and in memory.
 import { strict as assert } from 'node:assert';
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, join, sep } from 'node:path';
 import { test } from 'uvu';
 import { findPaths } from '../../src/actors/agent/watch/scrape/load-config.ts';
 import { nodeConfigFiles } from '../../src/actors/transports/scrape-world.ts';
@@ -21,9 +20,9 @@ for (const [path, text] of Object.entries(texts)) {
 for (const [place, files] of Object.entries({ 'on disk': nodeConfigFiles, 'in memory': memoryConfigFiles(texts) }))
   test(`files are read, and found by wildcards, ${place}`, async () => {
     const found = async (pattern: string) =>
-      (await findPaths(`${root}/${pattern}`, files)).map((path) => path.slice(root.length + 1));
+      (await findPaths(join(root, pattern), files)).map((path) => path.slice(root.length + 1).replaceAll(sep, '/'));
     assert.equal(await files.read(`${root}/a/1.yml`), 'name: a/1.yml\n');
-    assert.equal(await files.read(`${root}/none`).catch(describeError), `${root}/none does not exist`);
+    assert.equal(await files.read(join(root, 'none')).catch(describeError), `${join(root, 'none')} does not exist`);
     assert.deepEqual(await found('*/*.yml'), ['a/.2.yml', 'a/1.yml', 'b/x (1).yml']);
     assert.deepEqual(await found('a/[^1].????'), ['a/3.json']);
     assert.deepEqual(await found('b/x (?).yml'), ['b/x (1).yml']);

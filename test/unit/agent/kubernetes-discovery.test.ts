@@ -168,7 +168,7 @@ users: [{ name: b, user: { ${user} } }]`;
   const { clock, server, files, seen, watching, pass, pods } = scene(config, more);
   server.put('pods', pod(1));
   await until('it is named', () => (clock.advance(100), watching.problem() !== ''));
-  assert.match(watching.problem(), /\/etc\/kube\/config: exec is not supported; give the user a token/);
+  assert.match(watching.problem(), /[\\/]etc[\\/]kube[\\/]config: exec is not supported; give the user a token/);
   const user = `token: first, client-certificate: me.crt, client-key-data: ${btoa('my key')}`;
   Object.assign(files, { '/etc/kube/config': kubeconfig(user) });
   await pass(20_000);

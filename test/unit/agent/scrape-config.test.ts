@@ -1,5 +1,6 @@
 // What vedette says about a prometheus.yml, and where it differs between Prometheus 2 and 3.
 import { strict as assert } from 'node:assert';
+import { resolve } from 'node:path';
 import { test } from 'uvu';
 import { loadConfig, md5 } from '../../../src/actors/agent/watch/scrape/load-config.ts';
 import { present } from '../../../src/core/base/assert.ts';
@@ -76,8 +77,8 @@ test('a file is read as people write it', async () => {
     ]),
     [
       ['0042', true, ['1.10', 'no'], undefined],
-      ['second', true, ['1.10', 'no'], '/etc/token'],
-      ['third', false, undefined, '/etc/jobs/token'],
+      ['second', true, ['1.10', 'no'], resolve('/etc/token')],
+      ['third', false, undefined, resolve('/etc/jobs/token')],
     ],
   );
   assert.deepEqual(config?.jobs[0]?.sources, [

@@ -1,6 +1,7 @@
 // level: full
 // Sources of targets that are odd or too large. Each costs only itself.
 import { strict as assert } from 'node:assert';
+import { resolve, sep } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { test } from 'uvu';
 import { watchConfig } from '../../../src/actors/agent/watch/scrape/config-targets.ts';
@@ -20,6 +21,9 @@ const addresses = (count: number) => times(count, (n) => `t${n}:1`);
 const manyLabels = (count: number) => Object.fromEntries(times(count, (n) => [`l${n}`, 'v']));
 const LONG_LABEL = { targets: addresses(5_000), labels: { note: 'x'.repeat(200_000) } };
 const MANY_LABELS = { targets: addresses(10_000), labels: manyLabels(5_000) };
+
+/** On Windows, a problem names `/etc/a` as `C:\etc\a`. */
+const withSlashes = (text: string) => text.replaceAll(resolve('/'), '/').replaceAll(sep, '/');
 
 /** @param texts files by their paths, and answers by their URLs. */
 async function found(job: object, texts: Record<string, string> = {}, version: 2 | 3 = 2) {
@@ -46,7 +50,7 @@ async function found(job: object, texts: Record<string, string> = {}, version: 2
   async function pass() {
     for (let step = 0; step < 60; step++) await setImmediate(clock.advance(100));
     const instances = targets.map(({ labels }) => labels['instance']).sort();
-    return { targets, instances, log, pass, problem: config.problem() };
+    return { targets, instances, log, pass, problem: withSlashes(config.problem()) };
   }
   return pass();
 }

@@ -1,6 +1,6 @@
 // Reads prometheus.yml and the files of its `scrape_config_files`. It connects to nothing.
 import { createHash } from 'node:crypto';
-import { dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { describeError } from '../../../../core/base/errors.ts';
 import type { ConfigDocument, Finding, Place } from '../../../../core/host/scrape-targets/config-fields.ts';
 import {
@@ -30,8 +30,9 @@ export const md5 = (text: string): string => createHash('md5').update(text).dige
 
 /** Returns the paths that exist and match. @param pattern an absolute path. */
 export async function findPaths(pattern: string, files: ConfigFiles): Promise<string[]> {
-  if (pattern === '/') return [pattern];
-  const [parent, last] = [dirname(pattern), wildcardPattern(pattern.slice(pattern.lastIndexOf('/') + 1))];
+  const parent = dirname(pattern);
+  if (parent === pattern) return [pattern];
+  const last = wildcardPattern(basename(pattern));
   const paths: string[] = [];
   for (const directory of /[*?[]/.test(parent) ? await findPaths(parent, files) : [parent])
     for (const name of await files.list(directory)) if (last.test(name)) paths.push(join(directory, name));
