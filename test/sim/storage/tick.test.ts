@@ -16,6 +16,7 @@ import { allReady, readRows, startAgent, stopSettled } from '../../support/scene
 const test = suite('tick');
 const TICKS = 1_000 / limits.tick.everyMs;
 const SENDERS = 90;
+const isQuick = (ms: number) => ms < limits.tick.everyMs / 4;
 
 async function clusterOf(skewsMs = [0, 0, 0]): Promise<World> {
   const cluster = createWorld({ brokers: 3, shards: 4, replicas: 3, seed: 1, latency: { networkMs: 1, syncMs: 1 } });
@@ -118,7 +119,6 @@ test('many small senders of remote write share the tick, and each gets its own a
 
 test('a lone writer does not wait, nor does a sender that waits for each answer among many agents', async () => {
   const cluster = await clusterOf();
-  const isQuick = (ms: number) => ms < limits.tick.everyMs / 4;
   const alone = await timesOf(cluster, 'alone', [0, 1_010, 1_020, 1_030]);
   assert.ok(alone.every(isQuick), alone.join());
   startAgents(cluster, SENDERS);
@@ -129,6 +129,16 @@ test('a lone writer does not wait, nor does a sender that waits for each answer 
   const changed = await timesOf(cluster, 'changed', [0, 2_000, ...Array(10).fill(1)]);
   assert.not.ok(isQuick(changed[1] ?? 0));
   assert.ok(changed.slice(5).every(isQuick), changed.join());
+});
+
+test('just after a broker has died, a slow sender does not wait for the tick; a second later it does', async () => {
+  const cluster = await clusterOf();
+  startAgents(cluster, SENDERS);
+  await timesOf(cluster, 'slow', [1_000, 1_000, 1_000]);
+  await cluster.advance(2_000 - (cluster.clock.now() % 1_000) + limits.tick.forwardAtMs + 10);
+  cluster.crash(cluster.ids[2] as BrokerId);
+  const times = await timesOf(cluster, 'slow', [20, 1_000]);
+  assert.equal(times.map(isQuick), [true, false], times.join());
 });
 
 test('rows that wait for the tick are stored once, although their broker or their leader dies', async () => {

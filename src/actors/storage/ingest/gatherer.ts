@@ -4,10 +4,14 @@
 //   1. A proposal waits only if its sender is known to be slow, and there are many of those. So the tick limits nobody's throughput.
 //   2. The proposals for a shard leave in the order in which they came. One that must not wait takes the earlier ones along.
 //   3. Proposals with samples of other programs are not joined, because each sender must learn which of its own were refused.
+//   4. Nothing waits just after a broker was lost. The elections take long enough.
+import { filter, map, NEVER, type Observable, pairwise, startWith } from 'rxjs';
 import { cached } from '../../../core/base/cached.ts';
 import type { Millis, ShardId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
+import { consume } from '../../../streams/channel.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
+import type { Directory } from '../../cluster/shard/directory.ts';
 import type { RowProposal } from '../../cluster/shard/row-proposal.ts';
 import { Tick } from '../../cluster/shard/tick.ts';
 import { proposalBytesOf } from './batch-split.ts';
@@ -28,12 +32,25 @@ interface Joined {
   cancel: (() => void) | null;
 }
 
-const { slowSenderMs, busyPerSecond, onForMs, sendersMax } = limits.tick;
+const { slowSenderMs, busyPerSecond, onForMs, offAfterLossMs, sendersMax } = limits.tick;
 
-export function createGatherer(router: Router, clock: Clock): Gatherer {
+/** Emits when the link to a broker has ended. */
+export function lossesOf(directory: Directory): Observable<unknown> {
+  const linked = () => directory.brokers.filter(({ state }) => state === 'up' || state === 'suspect').length;
+  return directory.changes.pipe(
+    map(linked),
+    startWith(0),
+    pairwise(),
+    filter(([before, now]) => now < before),
+  );
+}
+
+export function createGatherer(router: Router, clock: Clock, losses: Observable<unknown> = NEVER): Gatherer {
   const senders = new Senders();
   const tick = new Tick(clock, 'forward');
   const held = new Map<ShardId, Joined[]>();
+  let lostAt: Millis = Number.NEGATIVE_INFINITY;
+  const isOff = () => clock.monotonic() - lostAt < offAfterLossMs;
 
   function send(shard: ShardId): void {
     const all = held.get(shard) ?? [];
@@ -45,7 +62,7 @@ export function createGatherer(router: Router, clock: Clock): Gatherer {
         rows: parts.flatMap(({ rows }) => rows),
         samples: parts.flatMap(({ samples = [] }) => samples),
         hosts: parts.flatMap(({ hosts }) => hosts),
-        mayWait: true,
+        mayWait: !isOff(),
       };
       joined.cancel = router.submit(shard, proposal, (error, refused) => {
         for (const { done } of joined.proposals.keys()) done(error, refused);
@@ -54,6 +71,10 @@ export function createGatherer(router: Router, clock: Clock): Gatherer {
   }
 
   const sendAll = () => [...held.keys()].forEach(send);
+  consume(losses, () => {
+    lostAt = clock.monotonic();
+    clock.defer(sendAll);
+  });
 
   function hold(shard: ShardId, proposal: RowProposal, done: Done): () => void {
     const bytes = (proposal.samples ?? []).length > 0 ? Number.POSITIVE_INFINITY : proposalBytesOf(proposal);
@@ -73,7 +94,8 @@ export function createGatherer(router: Router, clock: Clock): Gatherer {
 
   return {
     submit(shard, proposal, done, sender) {
-      if (sender !== undefined && senders.mayWait(sender, clock.monotonic())) return hold(shard, proposal, done);
+      const mayWait = sender !== undefined && senders.mayWait(sender, clock.monotonic());
+      if (mayWait && !isOff()) return hold(shard, proposal, done);
       send(shard);
       return router.submit(shard, proposal, done);
     },

@@ -1,5 +1,4 @@
 // All sessions of agents with this broker, and the heartbeats received in them.
-import { identity } from 'rxjs';
 import { unavailable, VedetteError } from '../../../core/base/errors.ts';
 import { createHistogram, type Histogram } from '../../../core/data/model/histogram.ts';
 import type { Millis } from '../../../core/base/ids.ts';
@@ -17,7 +16,7 @@ import type { RowQueue } from './row-queue.ts';
 import { recordsBytes } from '../../cluster/shard/rows-codec.ts';
 import type { SchemaCache } from '../../cluster/shard/schemas.ts';
 import type { LogAgent } from './agent-questions.ts';
-import { createGatherer, type Gatherer } from './gatherer.ts';
+import { createGatherer, type Gatherer, lossesOf } from './gatherer.ts';
 import {
   type ReceivedHeartbeat,
   openReportSession,
@@ -77,9 +76,14 @@ export interface IngestPorts extends Pick<ReportSessionPorts, 'hasNoChecks'> {
   readonly steps?: { readonly aroundRouter: (router: Gatherer) => Gatherer };
 }
 
+function routerOf({ directory, clock, random, steps }: IngestPorts): Gatherer {
+  const gatherer = createGatherer(createRouter(directory, clock, random), clock, lossesOf(directory));
+  return steps?.aroundRouter(gatherer) ?? gatherer;
+}
+
 export function createIngest(ports: IngestPorts): Ingest {
-  const { directory, clock, random, sessionsMax = limits.ingest.sessionsMax } = ports;
-  const router = (ports.steps?.aroundRouter ?? identity)(createGatherer(createRouter(directory, clock, random), clock));
+  const { directory, clock, sessionsMax = limits.ingest.sessionsMax } = ports;
+  const router = routerOf(ports);
   const sessions = new Set<ReportSession>();
   const room = createSessionRoom(sessionsMax);
   const byAgent = new Map<string, ReportSession>();
