@@ -79,6 +79,8 @@ export async function scrapeConfigOf(values: Values): Promise<Watch | null> {
     // bin/vedette starts an agent without optimized code, which is too slow for hundreds of targets. And V8 would collect the whole heap
     // each time it has grown by a tenth, although nearly all of it is known series.
     setFlagsFromString('--opt --heap-growing-percent=50');
+    // The objects of the first scrapes live long, so V8 would make those of all later ones in the old generation.
+    setFlagsFromString('--no-allocation-site-pretenuring');
     return watchConfig({ ...ports, ...file, fetchPage, resolveDns }, changed);
   };
 }
