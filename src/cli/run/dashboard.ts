@@ -55,6 +55,7 @@ import {
   seedBrokersFlag,
   type Values,
 } from '../common/flags.ts';
+import { compileOnlyWhileBusy } from '../common/process/baseline-code.ts';
 import { sizeHeapByLoad } from '../common/process/heap-growth.ts';
 import { logFormatFlag, say, warn } from '../common/process/log.ts';
 import {
@@ -160,6 +161,7 @@ async function runDashboard(values: Values): Promise<number> {
   await checkFree(address, 'listen');
   const clock = createRealClock();
   sizeHeapByLoad(clock);
+  compileOnlyWhileBusy(clock);
   if (certificates !== null) warnOfMissingNames(certificates, [address]);
   const clients = createMonitorClients(credentials);
   const fetchJson = createFetchJson(credentials);

@@ -129,4 +129,32 @@ test('the old generation gets room while the process is busy, and gives it back 
   assert.ok(sizes.busy.oldPeak > 1.5 * sizes.idleAgain.oldPeak, JSON.stringify(sizes));
 });
 
+test('a process makes baseline code only while it is busy, or must be quick', () => {
+  const built = pathToFileURL(resolve('dist/src')).href;
+  const program = `
+    import { compileOnlyWhileBusy } from '${built}/cli/common/process/baseline-code.js';
+    import { createVirtualClock } from '${built}/streams/time/virtual-clock.js';
+    const clock = createVirtualClock();
+    let usedMs = 0;
+    let mustBeQuick = false;
+    process.cpuUsage = () => ({ user: 1000 * usedMs, system: 0 });
+    compileOnlyWhileBusy(clock, () => mustBeQuick);
+    function compilesAfter(cores) {
+      for (let second = 0; second < 10; second++) {
+        usedMs += 1000 * cores;
+        clock.advance(1000);
+      }
+      const fresh = new Function('n', 'return n + ' + usedMs);
+      for (let call = 0; call < 100_000; call++) fresh(call);
+      return %ActiveTierIsSparkplug(fresh);
+    }
+    const seen = [0.02, 0.5, 0.02].map(compilesAfter);
+    mustBeQuick = true;
+    console.log(...seen, compilesAfter(0.02));`;
+  const v8Flags = ['--allow-natives-syntax', '--no-opt', '--no-maglev', '--no-baseline-batch-compilation'];
+  const flags = [...v8Flags, '--input-type=module', '--eval', program];
+  const { stdout, stderr } = spawnSync(process.execPath, flags, { encoding: 'utf8' });
+  assert.is(stdout + stderr, 'false true false true\n');
+});
+
 test.run();

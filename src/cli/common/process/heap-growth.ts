@@ -14,6 +14,7 @@ import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import { trimMemory } from '../../../actors/base/stores/native-functions.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
 import { repeat } from '../../../streams/time/repeat.ts';
+import { cpuMs } from './baseline-code.ts';
 
 const PERCENT_MIN = 40;
 /** An idle broker then has a full collection every few minutes. V8 allows 8 MB in any case. */
@@ -40,11 +41,6 @@ function busyPercent(): number {
   const oldSpaces = getHeapSpaceStatistics().filter(({ space_name: name }) => !name.startsWith('new_'));
   const used = oldSpaces.reduce((sum, space) => sum + space.space_used_size, 0);
   return Math.min(PERCENT_MAX, Math.max(PERCENT_MIN, Math.round((100 * ROOM_MIN_BYTES) / used)));
-}
-
-function cpuMs(): number {
-  const { user, system } = process.cpuUsage();
-  return (user + system) / 1000;
 }
 
 /** A load must last two intervals, so a single query does not grow the heap. */

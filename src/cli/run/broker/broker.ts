@@ -43,6 +43,7 @@ import { startServers } from './broker-servers.ts';
 import { checkFree } from '../../common/process/check-free.ts';
 import { warnOfMissingNames } from '../../common/process/check-names.ts';
 import type { Command, Values } from '../../common/flags.ts';
+import { compileOnlyWhileBusy } from '../../common/process/baseline-code.ts';
 import { sizeHeapByLoad } from '../../common/process/heap-growth.ts';
 import { limitInlining } from '../../common/process/inlining.ts';
 import { compactHeapAfterStart } from './compact-heap.ts';
@@ -99,7 +100,6 @@ async function runBroker(values: Values): Promise<number> {
       })
     : null;
   const clock = faults?.clock ?? realClock;
-  tuneV8(clock, () => Object.keys(identity.identity.memberList.members).length === 1);
   const inspector = createInspector({ clock });
   const failureListeners: ((error: VedetteError) => void)[] = [];
   const failed = (error: VedetteError): void => failureListeners.forEach((listener) => listener(error));
@@ -120,6 +120,7 @@ async function runBroker(values: Values): Promise<number> {
       );
   };
   const { identity, log, ...opened } = openBrokerDirectory(ports, id, start, () => randomName(16), checkIdentity);
+  tuneV8(clock, () => Object.keys(identity.identity.memberList.members).length === 1);
   noteRetention(directory, values, warn);
   const snapshots = openSnapshots({
     disk: opened.disk,
@@ -270,6 +271,8 @@ function watchProcess(
 
 function tuneV8(clock: Clock, isAlone: () => boolean): void {
   sizeHeapByLoad(clock);
+  // A failover begins in idle brokers.
+  compileOnlyWhileBusy(clock, () => !isAlone());
   limitInlining();
   compactHeapAfterStart(clock, isAlone);
 }
