@@ -9,7 +9,6 @@ import type { AppliedEntry } from '../../../core/data/model/frame.ts';
 import type { BrokerId, HostId, LogIndex, Millis, ShardId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { notDone, type Outcome } from '../../../core/data/cluster/outcome.ts';
-import { nextStamp } from '../../../core/base/trusted-time.ts';
 import { MINUTE_MS } from '../../../core/base/text/units.ts';
 import type { LostTime } from '../../../machines/host-session.ts';
 import { consume } from '../../../streams/channel.ts';
@@ -35,6 +34,7 @@ import { createSeriesDecoder, encodeSeries, SERIES_FORMAT } from './series/serie
 import { SeriesStore } from './series/series-store.ts';
 import { decodeEntry } from './shard-entry.ts';
 import { createShardDecoder, encodeShard } from './shard-snapshot.ts';
+import { LoadMeter } from './load-meter.ts';
 import type { Tick } from './tick.ts';
 import { createStampIndex } from './window/stamp-index.ts';
 
@@ -380,25 +380,4 @@ export function createShard(ports: ShardPorts): Shard {
       series.clear();
     },
   };
-}
-
-/** The weight of a sample decreases with its age. After this time, the weight has fallen to about a third. */
-const DECAY_MS: Millis = 20_000;
-
-/**
- * Measures how many samples a shard receives per second. It uses the timestamps of the log entries, so all replicas measure the same rate,
- * even while they catch up.
- */
-class LoadMeter {
-  #perSecond = 0;
-  #at: Millis = 0;
-
-  add(samples: number, at: Millis): void {
-    this.#perSecond = this.perSecond(at) + (samples * 1000) / DECAY_MS;
-    this.#at = nextStamp(this.#at, at);
-  }
-
-  perSecond(now: Millis): number {
-    return this.#perSecond * Math.exp(-Math.max(0, now - this.#at) / DECAY_MS);
-  }
 }
