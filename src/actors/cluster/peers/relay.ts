@@ -3,9 +3,10 @@ import type { BrokerId } from '../../../core/base/ids.ts';
 import type { PeerView } from './peers.ts';
 
 export function isLinked(views: readonly PeerView[], id: BrokerId): boolean {
-  const state = views.find((view) => view.id === id)?.state;
-  return state === 'up' || state === 'suspect';
+  return views.some((view) => view.id === id && hasLink(view));
 }
+
+export const hasLink = ({ state }: { readonly state: string }): boolean => state === 'up' || state === 'suspect';
 
 /** A broker that may forward the message, or null. @param turn a number that changes with each attempt, so that brokers take turns. */
 export function relayTo(views: readonly PeerView[], to: BrokerId | null, turn: number): BrokerId | null {

@@ -11,6 +11,7 @@ import type { Millis, ShardId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { consume } from '../../../streams/channel.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
+import { hasLink } from '../../cluster/peers/relay.ts';
 import type { Directory } from '../../cluster/shard/directory.ts';
 import type { RowProposal } from '../../cluster/shard/row-proposal.ts';
 import { Tick } from '../../cluster/shard/tick.ts';
@@ -36,7 +37,7 @@ const { slowSenderMs, busyPerSecond, onForMs, offAfterLossMs, sendersMax } = lim
 
 /** Emits when the link to a broker has ended. */
 export function lossesOf(directory: Directory): Observable<unknown> {
-  const linked = () => directory.brokers.filter(({ state }) => state === 'up' || state === 'suspect').length;
+  const linked = () => directory.brokers.filter(hasLink).length;
   return directory.changes.pipe(
     map(linked),
     startWith(0),

@@ -75,7 +75,7 @@ export const tick = {
   /** A broker uses the tick if slow senders bring this many proposals in a second, on average over `onForMs`. */
   busyPerSecond: 16,
   onForMs: 2_000,
-  /** Rows do not wait for this time after a broker was lost. It covers the elections, and one round of samples at most. */
+  /** After a broker was lost, the tick is off for this time. It covers the elections, and one round of samples at most. */
   offAfterLossMs: 500,
   /** A broker remembers at least this many senders. The proposals of others do not wait. */
   sendersMax: 50_000,
