@@ -35,6 +35,7 @@ import type { ControlGroup } from './control-group.ts';
 import { createControlProposer } from './control-proposer.ts';
 import { createLeaderCalls } from '../peers/leader-calls.ts';
 import { REQUEST_ROUND_TRIPS, type Rpc } from '../peers/rpc.ts';
+import { hasLink } from '../peers/relay.ts';
 import type { Random } from '../../../streams/random.ts';
 import type { ControlChange } from '../../../core/features/control/control-state.ts';
 
@@ -254,7 +255,7 @@ function checkRemoval(
 ): void {
   if (brokers.get(leaver)?.leaving === true) return;
   const staying = [...brokers.values()].filter(({ id, leaving }) => id !== leaver && !leaving).map(({ id }) => id);
-  const reached = new Set(nodes.filter(({ state }) => state === 'up' || state === 'suspect').map(({ id }) => id));
+  const reached = new Set(nodes.filter(hasLink).map(({ id }) => id));
   const missing = staying.filter((id) => !reached.has(id));
   if (missing.length === 0 || (staying.length - missing.length) * 2 > staying.length) return;
   throw failedPrecondition(

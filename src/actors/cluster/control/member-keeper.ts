@@ -15,6 +15,7 @@ import type { RaftStatus } from '../raft/raft-group.ts';
 import type { ControlGroup } from './control-group.ts';
 import type { Peers } from '../peers/peers.ts';
 import { repeatChore } from '../peers/chores.ts';
+import { hasLink } from '../peers/relay.ts';
 
 export interface MemberKeeperPorts {
   readonly self: BrokerId;
@@ -38,9 +39,9 @@ export function createMemberKeeper({ self, control, peers, clock, holdsReplicas 
 
   /** `away` means that the link was lost only a moment ago. */
   function link(broker: BrokerId): 'up' | 'away' | 'down' {
-    const linkState = peers.views.find(({ id }) => id === broker)?.state;
-    if (linkState === 'up' || linkState === 'suspect') return 'up';
-    return linkState === 'connecting' ? 'away' : 'down';
+    const view = peers.views.find(({ id }) => id === broker);
+    if (view !== undefined && hasLink(view)) return 'up';
+    return view?.state === 'connecting' ? 'away' : 'down';
   }
 
   function decide(): MembersStep | null {

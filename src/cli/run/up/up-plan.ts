@@ -10,7 +10,7 @@ import { parseAddress, parseCount, parseHostNames, parsePowerOfTwo } from '../..
 import { isOn, parseQuicPort, type Values } from '../../common/flags.ts';
 import { passHttpFlags } from '../../common/http-flags.ts';
 import { checkExposure } from '../../common/process/check-exposure.ts';
-import { reportsPrograms, scrapeTargets } from '../agent/agent.ts';
+import { reportsPrograms, scrapeTargets } from '../agent/flags.ts';
 import { allowedLogs } from '../agent/logs.ts';
 import { passServices } from '../agent/services.ts';
 import { departedFounders } from './up-members.ts';

@@ -22,7 +22,7 @@ import { logFormatFlag } from '../../common/process/log.ts';
 import { announce, fail, hint, randomName, stopSignal } from '../../common/process/process.ts';
 import { protectData } from '../../common/process/protect-data.ts';
 import { SUMMARIES } from '../../summaries.ts';
-import { connectionsFlag, journalFlag, programsFlag, scrapeFlag } from '../agent/agent.ts';
+import { connectionsFlag, journalFlag, programsFlag, scrapeFlag } from '../agent/flags.ts';
 import { annotateFlag } from '../agent/host-changes.ts';
 import { logsFlag } from '../agent/logs.ts';
 import { passScrapeConfig, scrapeConfigFlags } from '../agent/scrape-config.ts';

@@ -1,0 +1,58 @@
+// Opens the agent's data directory and its queues.
+import { basename } from 'node:path';
+import type { LastWordsPorts } from '../../../actors/agent/watch/last-words.ts';
+import { isSystemError, isUnwritable, type Disk } from '../../../actors/base/stores/disk/disk.ts';
+import { crc32c } from '../../../actors/base/stores/native-functions.ts';
+import { withTails } from '../../../actors/base/stores/queue/queue-tails.ts';
+import { openQueue } from '../../../actors/base/stores/queue/queue.ts';
+import { createWaitingDisk } from '../../../actors/base/stores/disk/waiting-disk.ts';
+import { describeError } from '../../../core/base/errors.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { fail } from '../../common/process/process.ts';
+import { protectData } from '../../common/process/protect-data.ts';
+
+/** Two agents in one directory would remove each other's rows. The lock ends with the process. */
+function lockRuntimeDirectory(disk: Disk, warn: (message: string) => void): string | undefined {
+  // systemd's own variable will not do: that directory may be shared with other agents, or end with the process.
+  const path = process.env['VEDETTE_RUNTIME_DIRECTORY'];
+  if (!path) return undefined;
+  try {
+    disk.lock(`${path}/lock`);
+    return path;
+  } catch (error) {
+    warn(
+      `VEDETTE_RUNTIME_DIRECTORY is ${path}, which cannot be used, so all rows go to the disk: ${describeError(error)}`,
+    );
+    return undefined;
+  }
+}
+
+/** Makes the data directory, and opens the queue of rows. `queueIn` opens further ones. */
+export function openQueues(disk: Disk, directory: string, { clock, warn }: Pick<LastWordsPorts, 'clock' | 'warn'>) {
+  protectData(directory);
+  makeDataDirectory(disk, directory);
+  const runtimeDirectory = lockRuntimeDirectory(disk, warn);
+  const waitingDisk = () => createWaitingDisk({ disk, clock, warn, failed: fail, waitsFor: isSystemError });
+  const queueIn = (path: string, warnOf = warn, on = waitingDisk()) =>
+    openQueue({
+      disk: runtimeDirectory ? withTails(on, `${runtimeDirectory}/${basename(path)}`) : on,
+      directory: path,
+      clock,
+      crc32c,
+      warn: warnOf,
+      limits: limits.agent,
+    });
+  // The lock of this queue also covers the schemas and the counters.
+  const ownDisk = waitingDisk();
+  const queue = queueIn(`${directory}/queue`, warn, ownDisk);
+  return { queueIn, ownDisk, queue, runtimeDirectory, mayWrite: () => !ownDisk.isWaiting() };
+}
+
+/** A wrong --data ends the agent. A disk that is full or read-only does not. */
+function makeDataDirectory(disk: Disk, directory: string): void {
+  try {
+    disk.makeDirectory(directory);
+  } catch (error) {
+    if (!isUnwritable(error)) throw error;
+  }
+}
