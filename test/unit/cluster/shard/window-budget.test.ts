@@ -275,4 +275,17 @@ test('a chunk that a waiting agent has hardly begun is packed, and makes no rows
   assert.is(rowsOf(H0).missingThroughMs, null);
 });
 
+test('hosts whose busiest programs keep changing fill the memory within a minute, and no rows leave it', () => {
+  const { window, rowsOf } = brokerWith(() => MEMORY);
+  for (let second = 0; second < 120; second++) {
+    const schema = schemaOf([...AGENT.series, series(`program${Math.floor(second / 4)}`)]);
+    const values = schema.series.map(() => second);
+    // One agent has to wait after its first minute.
+    const hosts = second <= 60 ? 20 : 19;
+    for (let host = 0; host < hosts; host++) window.add(hostRows(`h${host}`, schema, [T0 + 1_000 * second], values));
+  }
+  assert.is(rowsOf(H0).missingThroughMs, null);
+  assert.is(rowsOf(H0).timestamps.length, 120);
+});
+
 test.run();

@@ -8,6 +8,8 @@ import type { Millis } from '../../../../core/base/ids.ts';
 export interface ChunkOwner {
   /** Identifies the host in shared memory. */
   readonly number: number;
+  /** In the order in which they were started. */
+  readonly chunks: readonly Chunk[];
   /** The budget has packed a chunk of the owner, which has changed its size by this much. */
   resized(bytes: number): void;
   /** The budget has evicted the owner's oldest chunk. */

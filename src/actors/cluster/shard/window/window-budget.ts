@@ -30,7 +30,7 @@ const PACKED_SPAN_MS = 2 * HOUR_MS;
 const PLAIN_SHARE = 1 / 4;
 /** A chunk with few rows is packed only after this time, because they pack badly. */
 const FILL_MS = MINUTE_MS;
-/** It need not wait while recent chunks had this many rows on average. Late rows and changing schemas leave chunks that never fill. */
+/** It need not wait while recent chunks had this many rows on average. A host that falls silent leaves a chunk that never fills. */
 const USUAL_ROWS_MIN = 12;
 const NEWEST_WEIGHT = 0.01;
 /** The plain bytes that are packed for one new chunk, in a few milliseconds. If the limit has shrunk by more, chunks are evicted. */
@@ -108,13 +108,16 @@ class ChunkSchemas {
   }
 }
 
+/** A chunk counts as full once its host has begun another one, as after a change of its series. It seldom gets more rows then. */
+const filledRows = (chunk: Chunk): number => (chunk === chunk.owner.chunks.at(-1) ? chunk.rows : CHUNK_ROWS);
+
 /** The plain or the packed chunks. */
 class Tier {
   /** Slabs with live chunks, in the order in which they were started. */
   readonly slabs = new Set<SlabInUse>();
   newest: SlabInUse | null = null;
   bytes = 0;
-  /** The mean rows of the chunks that have lately left. */
+  /** The mean `filledRows` of the chunks that have lately left. */
   usualRows: number = CHUNK_ROWS;
   /** The slots before `#head` are empty. */
   #oldestFirst: (Chunk | undefined)[] = [];
@@ -130,9 +133,9 @@ class Tier {
   }
 
   /** Hides the oldest chunk from later reads. */
-  shift({ slab, header, rows }: Chunk): void {
-    this.usualRows += NEWEST_WEIGHT * (rows - this.usualRows);
-    slab.head = header + 1;
+  shift(chunk: Chunk): void {
+    this.usualRows += NEWEST_WEIGHT * (filledRows(chunk) - this.usualRows);
+    chunk.slab.head = chunk.header + 1;
     // The reference would keep the slab from being collected.
     this.#oldestFirst[this.#head++] = undefined;
     if (this.#head <= 4096) return;
@@ -147,7 +150,7 @@ class Tier {
 }
 
 const packsWell = (chunk: Chunk, { usualRows }: Tier, time: Millis): boolean =>
-  Math.max(chunk.rows, usualRows) >= USUAL_ROWS_MIN || Math.abs(time - chunk.time(0)) > FILL_MS;
+  Math.max(filledRows(chunk), usualRows) >= USUAL_ROWS_MIN || Math.abs(time - chunk.time(0)) > FILL_MS;
 
 /** @param limit returns the limit in bytes. If the limit shrinks, chunks are evicted as new rows arrive. */
 export function createWindowBudget(limit: () => number, slabSize = SLAB_BYTES): WindowBudget {
