@@ -1,4 +1,4 @@
-// Sizes the heap of a server by its load. V8 reads both flags that are set here each time it resizes the heap.
+// Sizes the heap of a server by its load. V8 reads the flags that are set here each time it resizes the heap.
 //
 // A generation gets more room only while the process is busy and collects it often. Processor time alone says too little: on a slow machine,
 // heartbeats keep a broker busy, but they make little garbage.
@@ -8,13 +8,14 @@
 //
 // By default, V8 lets the old generation grow to four times its live size before a full collection, and dead buffers stay as long. A fixed
 // lower factor saves memory in a large heap. But new buffers count as growth, so a small heap would then be collected several times a second
-// under load. Such a heap gets more room.
+// under load. Such a heap gets more room. In an idle process, it gets less, and V8 compacts it.
 import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import { trimMemory } from '../../../actors/base/stores/native-functions.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
 import { repeat } from '../../../streams/time/repeat.ts';
 import { cpuMs } from './baseline-code.ts';
+import { isHeapSmall } from './compact-heap.ts';
 
 const PERCENT_MIN = 40;
 /** An idle broker then has a full collection every few minutes. V8 allows 8 MB in any case. */
@@ -43,8 +44,11 @@ function busyPercent(): number {
   return Math.min(PERCENT_MAX, Math.max(PERCENT_MIN, Math.round((100 * ROOM_MIN_BYTES) / used)));
 }
 
-/** A load must last two intervals, so a single query does not grow the heap. */
-export function sizeHeapByLoad(clock: Clock): void {
+/**
+ * A load must last two intervals, so a single query does not grow the heap.
+ * @param isAlone true for a broker without peers, whose collections may pause it for longer.
+ */
+export function sizeHeapByLoad(clock: Clock, isAlone: () => boolean = () => false): void {
   let last = { atMs: clock.monotonic(), usedMs: cpuMs(), cores: 0, youngCollections: 0 };
   let youngCollections = 0;
   let fullAtMs = Number.NEGATIVE_INFINITY;
@@ -52,10 +56,11 @@ export function sizeHeapByLoad(clock: Clock): void {
   let starvedAtMs = Number.NEGATIVE_INFINITY;
   let flags = '';
 
-  function setGrowth(isOldTight: boolean, isYoungTight: boolean): void {
+  function setGrowth(isOldTight: boolean, isYoungTight: boolean, isResting: boolean): void {
     const least = clock.monotonic() - starvedAtMs < FULL_APART_MS ? PERCENT_STARVED : 0;
     const percent = isOldTight ? Math.max(least, busyPercent()) : PERCENT_IDLE;
-    const next = `--heap-growing-percent=${percent} --semi-space-growth-factor=${isYoungTight ? 2 : 1}`;
+    const size = isResting && isAlone() && isHeapSmall() ? '--optimize-for-size' : '--no-optimize-for-size';
+    const next = `--heap-growing-percent=${percent} --semi-space-growth-factor=${isYoungTight ? 2 : 1} ${size}`;
     if (next !== flags) setFlagsFromString(next);
     flags = next;
   }
@@ -73,7 +78,7 @@ export function sizeHeapByLoad(clock: Clock): void {
     }
   }).observe({ type: 'gc' });
 
-  setGrowth(false, false);
+  setGrowth(false, false, false);
   repeat(clock, TRIM_EVERY_MS, trimMemory);
   repeat(clock, ADJUST_EVERY_MS, () => {
     const atMs = clock.monotonic();
@@ -84,6 +89,7 @@ export function sizeHeapByLoad(clock: Clock): void {
     setGrowth(
       isBusy && atMs - fullAtMs < FULL_APART_MS,
       isBusy && Math.min(youngCollections, last.youngCollections) >= YOUNG_COLLECTIONS_MIN,
+      !isBusy,
     );
     last = { atMs, usedMs, cores, youngCollections };
     youngCollections = 0;

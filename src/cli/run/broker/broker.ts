@@ -46,7 +46,7 @@ import type { Command, Values } from '../../common/flags.ts';
 import { compileOnlyWhileBusy } from '../../common/process/baseline-code.ts';
 import { sizeHeapByLoad } from '../../common/process/heap-growth.ts';
 import { limitInlining } from '../../common/process/inlining.ts';
-import { compactHeapAfterStart } from './compact-heap.ts';
+import { compactHeapAfterStart } from '../../common/process/compact-heap.ts';
 import { noteRetention } from './last-retention.ts';
 import { say, warn } from '../../common/process/log.ts';
 import {
@@ -270,7 +270,7 @@ function watchProcess(
 }
 
 function tuneV8(clock: Clock, isAlone: () => boolean): void {
-  sizeHeapByLoad(clock);
+  sizeHeapByLoad(clock, isAlone);
   // A failover begins in idle brokers.
   compileOnlyWhileBusy(clock, () => !isAlone());
   limitInlining();
