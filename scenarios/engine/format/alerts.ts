@@ -6,7 +6,7 @@ import { parseRotation, type Rotation } from '../../../src/core/alerts/on-call/r
 import { parseRouting, type Routing, ROUTING_FIELDS } from '../../../src/core/alerts/send/routing.ts';
 import { checkFields } from '../../../src/core/base/fields.ts';
 import { parseInhibition } from '../../../src/core/alerts/inhibitions/inhibition.ts';
-import { checkName } from '../../../src/core/alerts/rules/rule.ts';
+import { checkName } from '../../../src/core/base/check-name.ts';
 import { writtenRule } from '../../../src/core/alerts/rules/stored-rule.ts';
 import { parseSilence } from '../../../src/core/alerts/send/silence.ts';
 import { parseCheck } from '../../../src/core/features/checks/check.ts';

@@ -1,6 +1,6 @@
 // `vedette status-pages`: public status pages and their notes.
 import type { Json } from '../../actors/base/api/table/json.ts';
-import { checkName } from '../../core/alerts/rules/rule.ts';
+import { checkName } from '../../core/base/check-name.ts';
 import { invalidArgument, VedetteError } from '../../core/base/errors.ts';
 import { statusPageKind } from '../../core/features/status-pages/status-page.ts';
 import { shortList } from '../../core/base/text/units.ts';

@@ -9,7 +9,8 @@ import { parseStoredReceiver, withFormerKeys } from './receivers/former-keys.ts'
 import { parseMatchers, regexSizeOf } from './send/matchers.ts';
 import { receiverSecrets, shownReceiver } from './receivers/receiver-secrets.ts';
 import { parseReceiver } from './receivers/parse-receiver.ts';
-import { checkName, ruleJson } from './rules/rule.ts';
+import { checkName } from '../base/check-name.ts';
+import { ruleJson } from './rules/rule.ts';
 import { parseSilence, type Silence } from './send/silence.ts';
 import { refuseUnclearZone } from './send/unclear-zones.ts';
 import { readRule, storedRule, writtenRule } from './rules/stored-rule.ts';

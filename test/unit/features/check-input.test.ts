@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import { checkFormat } from '../../../src/cli/manage/checks/check-files.ts';
 import { readEntries } from '../../../src/cli/common/files/named-entries.ts';
-import { checkName } from '../../../src/core/alerts/rules/rule.ts';
+import { checkName } from '../../../src/core/base/check-name.ts';
 import { completeUrl, nameFor, titleFor } from '../../../src/core/features/checks/guess.ts';
 import { fc } from '../../support/fast-check.ts';
 import { tempDirectory } from '../../support/temp.ts';

@@ -10,7 +10,8 @@ import { MINUTE_MS } from '../../../core/base/text/units.ts';
 import { timeRange } from '../../../streams/time/clock.ts';
 import { repeat } from '../../../streams/time/repeat.ts';
 import { type DocumentPorts, type DocumentStore, openStore } from '../control/document-store.ts';
-import { createUseReporter, openLastUse } from './last-use.ts';
+import { openLastUse } from './last-use.ts';
+import { createUseReporter } from './use-reporter.ts';
 import { createLogins, loginKind, type Logins, type StoredLogin } from './logins.ts';
 import {
   hasExpired,

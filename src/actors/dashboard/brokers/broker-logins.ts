@@ -1,7 +1,7 @@
 // The part of logins for which a dashboard needs a broker: it uses up links, ends logins, and reports which tokens are in use.
 import { unavailable } from '../../../core/base/errors.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
-import { createUseReporter } from '../../cluster/access/last-use.ts';
+import { createUseReporter } from '../../cluster/access/use-reporter.ts';
 import { findToken, idIn, type Tokens } from '../../cluster/access/tokens.ts';
 import type { Json } from '../../base/api/table/json.ts';
 import { type RouteKey, splitKey } from '../../base/api/table/routes.ts';

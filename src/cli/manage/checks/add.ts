@@ -1,6 +1,6 @@
 // `vedette checks add`.
 import type { Body } from '../../../actors/base/api/table/json.ts';
-import { checkName } from '../../../core/alerts/rules/rule.ts';
+import { checkName } from '../../../core/base/check-name.ts';
 import { mapValues } from '../../../core/base/collections.ts';
 import { parseCheck } from '../../../core/features/checks/check.ts';
 import { completeUrl, nameFor, titleFor, withSuggestedTitle } from '../../../core/features/checks/guess.ts';

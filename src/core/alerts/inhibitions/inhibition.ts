@@ -6,7 +6,7 @@ import { invalidArgument, VedetteError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { checkFields, listOf } from '../../base/fields.ts';
 import { matchersOf } from '../send/matchers.ts';
-import { checkName } from '../rules/rule.ts';
+import { checkName } from '../../base/check-name.ts';
 
 /** While an alert fits `source`, those that fit `target` are held back, if they have the same values in the labels `equal`. */
 export interface Inhibition {

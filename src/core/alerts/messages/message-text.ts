@@ -51,7 +51,10 @@ const SEVERITY_LENGTH_MAX = 40;
 /** The advice of a built-in rule only fills up to this many lines below the headline. */
 const CHAT_LINES = 3;
 
-const byName = new Intl.Collator('en', { numeric: true }).compare;
+let collator: Intl.Collator | undefined;
+/** A collator takes 2 MB, so a broker has none until it needs one. */
+const byName = (a: string, b: string): number =>
+  (collator ??= new Intl.Collator('en', { numeric: true })).compare(a, b);
 const single = (alert: NotifiedAlert): Entry => ({
   alert,
   firedMs: alert.firedMs,

@@ -13,7 +13,7 @@ import type { Millis } from '../../base/ids.ts';
 import { limits } from '../../base/limits.ts';
 import { DAY_MS, durationText } from '../../base/text/units.ts';
 import { checkFields, inside, listOf, spanWithin, textOf } from '../../base/fields.ts';
-import { checkName } from '../rules/rule.ts';
+import { checkName } from '../../base/check-name.ts';
 import { checkZone } from '../send/weekly.ts';
 import { lasting } from './hours.ts';
 import { lacksOffset, momentIn, momentOf, wallAt } from './wall-clock.ts';

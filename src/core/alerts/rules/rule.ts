@@ -5,6 +5,7 @@
 //
 //   { "promql": "sum by (instance) (rate(http_errors_total[5m]))", "threshold": 5 }
 //   { "promql": "up == 0", "for": "5m" }                 as in Prometheus: an alert for whatever the query returns
+import { checkName } from '../../base/check-name.ts';
 import { hasCode, invalidArgument, renameField } from '../../base/errors.ts';
 import type { Millis } from '../../base/ids.ts';
 import { isObject } from '../../base/is-object.ts';
@@ -114,19 +115,9 @@ const FIELDS = [
   ...DECLARED_FIELDS,
 ];
 
-const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
 const RULE_NAME = /^[\p{L}\p{N}_:][\p{L}\p{N}\p{M}._:-]{0,199}$/u;
 /** Without `recover`, an alert ends when the value is this far below (or above) the threshold, as a share of the threshold. */
 const RECOVER_SHARE = 0.1;
-
-/** @throws VedetteError INVALID_ARGUMENT naming `field`. */
-export function checkName(name: string, field = 'name'): string {
-  if (NAME.test(name)) return name;
-  throw invalidArgument(
-    field,
-    `${field} ${JSON.stringify(name)} must have 1 to 64 letters, digits, dots, dashes or underscores, and begin with a letter or digit`,
-  );
-}
 
 /** A rule may have a name in any script. @throws VedetteError INVALID_ARGUMENT naming `name`. */
 export function checkRuleName(name: string): void {

@@ -1,7 +1,7 @@
 // The host that a check belongs to, and the checks that it depends on. Alerts use both (alerts/inhibitions/ties.ts); agents see neither.
 import { isLoopback } from '../../base/net/loopback.ts';
 import { listOf, textOf } from '../../base/fields.ts';
-import { checkName } from '../../alerts/rules/rule.ts';
+import { checkName } from '../../base/check-name.ts';
 import { cached } from '../../base/cached.ts';
 import { invalidArgument } from '../../base/errors.ts';
 import { instanceName, isInstance } from '../../base/instances.ts';

@@ -1,5 +1,5 @@
 // The documents of checks. The last call of a job is a document of its own, so that a call does not change the version of its check.
-import { checkName } from '../../alerts/rules/rule.ts';
+import { checkName } from '../../base/check-name.ts';
 import { isSameJson } from '../../base/collections.ts';
 import { documentKind, type StoredKind } from '../control/document-kind.ts';
 import { invalidArgument } from '../../base/errors.ts';

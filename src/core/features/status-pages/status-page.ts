@@ -1,6 +1,6 @@
 // The documents of a status page (docs/status-page.md). Its notes are a document of their own, because operators write them, and files do not have them.
 import { checkFields, textOf } from '../../base/fields.ts';
-import { checkName } from '../../alerts/rules/rule.ts';
+import { checkName } from '../../base/check-name.ts';
 import { documentKind, type StoredKind } from '../control/document-kind.ts';
 import { invalidArgument } from '../../base/errors.ts';
 import type { Millis } from '../../base/ids.ts';
