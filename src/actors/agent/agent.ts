@@ -171,6 +171,7 @@ export function createAgent(ports: AgentPorts): Agent {
       changes?.stop();
       for (const one of scrapers) one.stop();
       link.stop();
+      schemas.close();
       queue.close();
     },
   };

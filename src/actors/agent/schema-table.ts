@@ -1,9 +1,6 @@
 // The schemas of the rows in the queue. A schema is the list of a row's series, so a queued row needs only numbers: 400 bytes instead of
 // 4,000. The list changes with the host's busiest programs, so a day without brokers may need thousands of schemas.
 //
-//   data/schemas   a new schema is appended (schema-changes.ts). After a start, and when most of the file is no longer needed, it is written
-//                  as schemas.new, synced and renamed
-//
 // Invariants
 //   1. A schema is kept while a row in the queue has it, or the last acknowledged row.
 //   2. A row is written to disk only after its schema. An append is synced in the background when the queue is, because most rows are
@@ -13,16 +10,16 @@
 //   5. A file that cannot be read, or has a newer format, stays as it is, and so does the queue. The file also stays while the queue is
 //      frozen, because rows that could not be read may need its schemas.
 import type { SeriesDefinition } from '../../core/data/model/frame.ts';
-import { describeError, hasCode } from '../../core/base/errors.ts';
+import { describeError } from '../../core/base/errors.ts';
 import { limits } from '../../core/base/limits.ts';
 import { vedette } from '../../core/data/proto/proto.ts';
 import { isSameSchema } from '../../core/data/model/schema-change.ts';
 import { finish, joinBytes } from '../../core/base/work.ts';
-import type { Disk, DiskFile } from '../base/stores/disk/disk.ts';
-import { setAside, unusableText } from '../base/stores/queue/queue-files.ts';
+import type { Disk } from '../base/stores/disk/disk.ts';
 import type { SampleQueue } from '../base/stores/queue/queue.ts';
-import { decodeFile, decodeSchema, encodeAppended, encodeFile, encodeSchema } from './schema-changes.ts';
+import { decodeSchema, encodeAppended, encodeFile, encodeSchema } from './schema-changes.ts';
 import type { KnownSchema, StoredSchema } from './schema-changes.ts';
+import { SchemaTableFile } from './schema-file.ts';
 
 export interface SchemaTable {
   /** From now on, the table forgets the schemas that no row in this queue has. */
@@ -35,6 +32,7 @@ export interface SchemaTable {
   get(id: number): readonly SeriesDefinition[] | undefined;
   /** The schema of the last acknowledged row, which the brokers know. Without one, that of the first row in the queue. */
   oldest(): KnownSchema | null;
+  close(): void;
 }
 
 interface Entry {
@@ -44,40 +42,6 @@ interface Entry {
   /** The next one in the file. */
   next: Entry | null;
   before: Entry | null;
-}
-
-/** Returns the schemas that can be read. */
-function readSchemas(disk: Disk, path: string, warn: (message: string) => void) {
-  const nothing = { schemas: [], nextId: 1, isDamaged: false, isUnusable: false };
-  if (!disk.exists(path)) return nothing;
-  let file: DiskFile | null = null;
-  let bytes: Uint8Array | null = null;
-  try {
-    file = disk.open(path, 'read');
-    bytes = file.readSync(0, file.size());
-    const { schemas, nextId, damagedBytes } = decodeFile(bytes, path);
-    if (damagedBytes > 0) warn(`${path}: ignored ${damagedBytes} bytes at the end that are not valid`);
-    return { ...nothing, schemas, nextId, isDamaged: damagedBytes > 0 };
-  } catch (error) {
-    const isDamaged = bytes !== null && hasCode(error, 'DATA_LOSS');
-    if (isDamaged) warn(`${path} cannot be used (${describeError(error)}). The rows in the queue are not sent`);
-    else warn(unusableText(path, error));
-    return { ...nothing, isDamaged, isUnusable: !isDamaged };
-  } finally {
-    file?.close();
-  }
-}
-
-function startSync(disk: Disk, path: string, warn: (message: string) => void): void {
-  try {
-    const file = disk.open(path, 'readWrite');
-    file.sync((error) => {
-      file.close();
-      if (error !== null) warn(`syncing ${path} failed: ${error.message}`);
-    });
-  } catch (error) {
-    warn(`syncing ${path} failed: ${describeError(error)}`);
-  }
 }
 
 /** A record that is no row becomes a row with the id 0, which no schema has. */
@@ -90,7 +54,8 @@ export function decodeRow(record: Uint8Array): vedette.v1.QueuedRow {
 }
 
 export function openSchemaTable(disk: Disk, directory: string, warn: (message: string) => void): SchemaTable {
-  const path = `${directory}/schemas`;
+  const file = new SchemaTableFile(disk, directory, warn);
+  const { path } = file;
   /** In the order of the file. The first one is whole. */
   const entries = new Map<number, Entry>();
   let newest: Entry | null = null;
@@ -100,15 +65,9 @@ export function openSchemaTable(disk: Disk, directory: string, warn: (message: s
   /** The schemas of the last row that was written, and of the last one that was read. */
   let written: KnownSchema | null = null;
   let read: KnownSchema | null = null;
-  /** Null until this process has written the file. */
-  let fileBytes: number | null = null;
   /** Schemas with lower ids are on disk. */
   let savedBelow = 1;
   let saveFailed = false;
-  /** An earlier process may have left an append unsynced. */
-  let isSynced = false;
-  /** The file is set aside when a new one replaces it. */
-  let isDamaged = false;
 
   function add(stored: StoredSchema): void {
     const entry: Entry = { stored, lastSequence: 0, before: newest, next: null };
@@ -119,10 +78,9 @@ export function openSchemaTable(disk: Disk, directory: string, warn: (message: s
   }
 
   function load(): { readonly isUnusable: boolean } {
-    const found = readSchemas(disk, path, warn);
+    const found = file.read();
     for (const schema of found.schemas) if (!entries.has(schema.id)) add(schema);
     nextId = savedBelow = found.nextId;
-    isDamaged = found.isDamaged;
     return found;
   }
 
@@ -158,47 +116,22 @@ export function openSchemaTable(disk: Disk, directory: string, warn: (message: s
   function rewrite(): void {
     forgetUnused();
     const schemas = Array.from(entries.values(), ({ stored }) => stored);
-    const bytes = finish(joinBytes(encodeFile(schemas, nextId)));
-    const newPath = `${path}.new`;
-    if (disk.exists(newPath)) disk.remove(newPath);
-    const file = disk.open(newPath, 'create');
-    try {
-      file.writeSync(bytes, 0);
-      file.syncSync();
-    } finally {
-      file.close();
-    }
-    fileBytes = null;
-    if (isDamaged) setAside({ disk, directory, warn }, path);
-    isDamaged = false;
-    disk.rename(newPath, path);
-    disk.syncDirectory(directory);
-    fileBytes = bytes.length;
+    file.rewrite(finish(joinBytes(encodeFile(schemas, nextId))));
   }
 
   function append(position: number): void {
     const parts: Uint8Array[] = [];
     for (let entry = newest; entry !== null && entry.stored.id >= savedBelow; entry = entry.before)
       parts.push(encodeAppended(entry.stored));
-    const bytes = finish(joinBytes(parts.reverse()));
-    const file = disk.open(path, 'readWrite');
-    try {
-      // A failed append may have left a part behind.
-      if (saveFailed) file.truncateSync(position);
-      file.writeSync(bytes, position);
-    } finally {
-      file.close();
-    }
-    fileBytes = position + bytes.length;
-    isSynced = false;
+    file.append(finish(joinBytes(parts.reverse())), position, saveFailed);
   }
 
   /** After a failure, the next sample tries again. */
   function trySave(): void {
     if (isUnusable || queue?.isFrozen === true) return;
     try {
-      if (fileBytes === null || fileBytes > 2 * keptBytes + limits.agent.unusedSchemaBytesMax) rewrite();
-      else append(fileBytes);
+      if (file.size === null || file.size > 2 * keptBytes + limits.agent.unusedSchemaBytesMax) rewrite();
+      else append(file.size);
       savedBelow = nextId;
       if (saveFailed) warn(`${path} can be saved again`);
       saveFailed = false;
@@ -221,10 +154,7 @@ export function openSchemaTable(disk: Disk, directory: string, warn: (message: s
     follow(rows) {
       queue = rows;
       if (isUnusable) rows.leaveFiles();
-      rows.whenSyncing?.(() => {
-        if (!isSynced) startSync(disk, path, warn);
-        isSynced = true;
-      });
+      rows.whenSyncing?.(() => file.startSync());
       if (newest !== null) newest.lastSequence = rows.firstSequence - 1;
       for (let from = rows.firstSequence; from < rows.nextSequence; ) {
         const records = rows.readFrom(from, limits.agent.batchBytesMax);
@@ -248,7 +178,7 @@ export function openSchemaTable(disk: Disk, directory: string, warn: (message: s
       }
       noteRow(written.id, queue?.nextSequence ?? 0);
       // Saving comes first, because forgetting may turn the new schema from a small change into a whole one.
-      if (savedBelow <= written.id || isDamaged) trySave();
+      if (savedBelow <= written.id || file.isDamaged) trySave();
       forgetUnused();
       return written.id;
     },
@@ -258,5 +188,6 @@ export function openSchemaTable(disk: Disk, directory: string, warn: (message: s
       return known(entries.values().next().value);
     },
     get,
+    close: () => file.close(),
   };
 }

@@ -2,8 +2,10 @@
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createMemoryDisk } from '../../../scenarios/engine/world/memory-disk.ts';
+import { addToQueue } from '../../../src/actors/agent/recorder.ts';
+import { decodeRow, openSchemaTable } from '../../../src/actors/agent/schema-table.ts';
 import type { Disk } from '../../../src/actors/base/stores/disk/disk.ts';
-import { withTails } from '../../../src/actors/base/stores/queue/queue-tails.ts';
+import { withTailOf, withTails } from '../../../src/actors/base/stores/queue/queue-tails.ts';
 import { openQueue } from '../../../src/actors/base/stores/queue/queue.ts';
 import { crc32c } from '../../../src/core/base/crc32c.ts';
 import { limits } from '../../../src/core/base/limits.ts';
@@ -61,12 +63,33 @@ function createHost(hasTails = true) {
     return agent;
   }
 
+  /** Starts an agent on a busy host: each row has a series of its own, and so a new schema. */
+  function startBusy() {
+    const agent = start();
+    memory.makeDirectory('/data');
+    const schemas = openSchemaTable(hasTails ? withTailOf(disk, '/data/schemas', '/run') : disk, '/data', () => {});
+    schemas.follow(agent.queue);
+    function add(...metrics: string[]): void {
+      for (const metric of metrics) {
+        const series = [{ metric, labels: {}, unit: '1', kind: 'gauge' as const }];
+        addToQueue({ queue: agent.queue, schemas }, { timestamp: 0, series, values: Float64Array.of(1) });
+      }
+    }
+    const unsent = () =>
+      agent.queue.readFrom(1, 1e9).map(({ record }) => schemas.get(decodeRow(record).schemaId)?.[0]?.metric);
+    function stop(): void {
+      schemas.close();
+      agent.stop();
+    }
+    return { ...agent, add, unsent, stop };
+  }
+
   const reboot = () => memory.list('/run').forEach((name) => memory.remove(`/run/${name}`));
   function losePower(): void {
     memory.crash();
     reboot();
   }
-  return { clock, memory, disk, full, changes, start, startCalm, reboot, losePower };
+  return { clock, memory, disk, full, changes, start, startCalm, startBusy, reboot, losePower };
 }
 
 test('while the brokers keep up, nothing on the disk changes, also after an outage', () => {
@@ -182,13 +205,49 @@ test('a tail that the disk refuses stays, does not grow, and moves when the disk
   assert.equal(host.start().unsent(), ['a', 'b']);
 });
 
-test('whatever happens, the queue has the same unsent rows as one without a runtime directory', () => {
+test('a host whose series keep changing spares its disk, too', () => {
+  const host = createHost();
+  const agent = host.startBusy();
+  agent.add('first');
+  agent.ackAll();
+  host.changes.length = 0;
+  for (let second = 0; second < 60; second++) {
+    agent.add(`program.${second}`);
+    host.clock.advance(1_000);
+    agent.ackAll();
+  }
+  assert.equal(new Set(host.changes), new Set(['tmpfs']));
+
+  agent.add('unsent');
+  host.clock.advance(5_000);
+  agent.kill();
+  host.losePower();
+  assert.equal(host.startBusy().unsent(), ['unsent']);
+});
+
+test('schemas that a full disk has refused follow when it has room, although no further one is added', () => {
+  const host = createHost();
+  const agent = host.startBusy();
+  agent.add('first');
+  agent.ackAll();
+  agent.add('a');
+  host.full.add('disk');
+  host.clock.advance(5_000);
+  host.full.clear();
+  agent.add('a');
+  host.clock.advance(5_000);
+  agent.kill();
+  host.losePower();
+  assert.equal(host.startBusy().unsent(), ['a', 'a']);
+});
+
+test('whatever happens, the queue has the same unsent rows and schemas as one without a runtime directory', () => {
   const usual = ['add', 'add', 'add', 'ack one', 'ack all', 'ack all', 'wait', 'fill tmpfs', 'free tmpfs'];
   const step = fc.constantFrom(...usual, ...usual, 'kill', 'stop', 'reboot', 'lose power');
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
       const [withIt, without] = [createHost(), createHost(false)].map((host) => {
-        let agent = host.start();
+        let agent = host.startBusy();
         return steps.map((action, at) => {
           if (action === 'add') agent.add(`${at}`);
           else if (action === 'ack one') agent.queue.ackThrough(agent.queue.firstSequence);
@@ -201,7 +260,7 @@ test('whatever happens, the queue has the same unsent rows as one without a runt
             else agent.kill();
             if (action === 'reboot') host.reboot();
             if (action === 'lose power') host.losePower();
-            agent = host.start();
+            agent = host.startBusy();
           }
           return agent.unsent();
         });

@@ -82,6 +82,21 @@ test('after the agent, its unit copies a tail only into a file that is empty', (
   assert.equal(kept, ['synced', 'rows']);
 });
 
+test('after the agent, its unit completes the schemas only from a tail that begins with them', () => {
+  for (const [tail, kept] of [
+    ['saved, and more', 'saved, and more'],
+    ['a leftover', 'saved'],
+    ['sav', 'saved'],
+  ] as const) {
+    const data = tempDirectory('data');
+    const runtime = tempDirectory('runtime');
+    writeFileSync(`${data}/schemas`, 'saved');
+    writeFileSync(`${runtime}/schemas`, tail);
+    spawnSync('/bin/sh', ['-c', KEEP_TAILS.replaceAll('/run/vedette-agent', runtime), data]);
+    assert.is(readFileSync(`${data}/schemas`, 'utf8'), kept);
+  }
+});
+
 test('only the agent may ask the kernel about the clock, and it cannot set it', () => {
   const unitOf = (role: 'agent' | 'broker') =>
     textOf(planInstall(role, new Map(), archive), `/etc/systemd/system/vedette-${role}.service`);

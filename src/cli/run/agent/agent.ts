@@ -80,7 +80,7 @@ async function runAgent(values: Values): Promise<number> {
     const { clock, warn } = ports;
     // With many targets, the heap is large and V8 collects it by itself. A forced collection would pause the agent for seconds.
     if (watchConfig === null) keepHeapSmall(clock);
-    const { queueIn, ownDisk, queue, mayWrite, runtimeDirectory } = openQueues(disk, directory, ports);
+    const { queueIn, schemaDisk, queue, mayWrite, runtimeDirectory } = openQueues(disk, directory, ports);
     const fileOf = (name: string): CounterFile => counterFileAt(`${directory}/${name}`, { mayWrite, runtimeDirectory });
     const containers = hasContainers ? startContainers({ ...ports, root: host.root, fileOf }) : null;
     const logs = startLogs?.({ clock, warn, containerLogs: containers?.logs });
@@ -148,7 +148,7 @@ async function runAgent(values: Values): Promise<number> {
       announcer,
       searchLogs: logs?.search,
       queue,
-      schemas: openSchemaTable(ownDisk, directory, warn),
+      schemas: openSchemaTable(schemaDisk, directory, warn),
     });
   });
 }

@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import type { LastWordsPorts } from '../../../actors/agent/watch/last-words.ts';
 import { isSystemError, isUnwritable, type Disk } from '../../../actors/base/stores/disk/disk.ts';
 import { crc32c } from '../../../actors/base/stores/native-functions.ts';
-import { withTails } from '../../../actors/base/stores/queue/queue-tails.ts';
+import { withTailOf, withTails } from '../../../actors/base/stores/queue/queue-tails.ts';
 import { openQueue } from '../../../actors/base/stores/queue/queue.ts';
 import { createWaitingDisk } from '../../../actors/base/stores/disk/waiting-disk.ts';
 import { describeError } from '../../../core/base/errors.ts';
@@ -45,7 +45,8 @@ export function openQueues(disk: Disk, directory: string, { clock, warn }: Pick<
   // The lock of this queue also covers the schemas and the counters.
   const ownDisk = waitingDisk();
   const queue = queueIn(`${directory}/queue`, warn, ownDisk);
-  return { queueIn, ownDisk, queue, runtimeDirectory, mayWrite: () => !ownDisk.isWaiting() };
+  const schemaDisk = runtimeDirectory ? withTailOf(ownDisk, `${directory}/schemas`, runtimeDirectory) : ownDisk;
+  return { queueIn, schemaDisk, queue, runtimeDirectory, mayWrite: () => !ownDisk.isWaiting() };
 }
 
 /** A wrong --data ends the agent. A disk that is full or read-only does not. */

@@ -4,8 +4,10 @@
 //
 //   on the disk ── emptied ──▶ in the tail ── synced, closed, found by a start, or no room for the tail ──▶ on the disk
 //
+// The file of schemas (agent/schema-file.ts) only grows. Its tail begins as a copy of it, at the first append.
+//
 // Invariants
-//   1. Only a file that was emptied gets a tail. So the records of an outage go straight to the disk after its first sync, also after a start.
+//   1. Of a queue's files, only one that was emptied gets a tail. So the records of an outage go straight to the disk after its first sync, also after a start.
 //   2. The name of the file stays on the disk. After a reboot, a lost tail looks like writes that a loss of power has undone.
 //   3. A tail has all records of its file, and the disk has at most their beginning. Any other tail is a leftover, and is ignored.
 //   4. A tail is removed only after the disk has taken it. If the disk refuses, the tail can still be read, but does not grow.
@@ -17,9 +19,16 @@ const contentsOf = (file: DiskFile): Uint8Array => file.readSync(0, file.size())
 
 const removeIfAny = (disk: Disk, path: string): void => void (disk.exists(path) && succeeds(() => disk.remove(path)));
 
-function withTail(disk: Disk, file: DiskFile, tailPath: string): DiskFile {
+function withTail(disk: Disk, file: DiskFile, tailPath: string, usesTailAtOnce = false): DiskFile {
   let tail: DiskFile | null = null;
   let usesTail = false;
+
+  function openTail(): DiskFile {
+    if (tail !== null) return tail;
+    tail = disk.open(tailPath, 'create');
+    if (file.size() > 0) tail.writeSync(contentsOf(file), 0);
+    return tail;
+  }
 
   function removeTail(): void {
     tail?.close();
@@ -30,7 +39,8 @@ function withTail(disk: Disk, file: DiskFile, tailPath: string): DiskFile {
   function moveToDisk(): void {
     usesTail = false;
     if (tail === null) return;
-    file.writeSync(contentsOf(tail), 0);
+    const from = file.size();
+    if (tail.size() > from) file.writeSync(tail.readSync(from, tail.size() - from), from);
     removeTail();
   }
 
@@ -39,12 +49,13 @@ function withTail(disk: Disk, file: DiskFile, tailPath: string): DiskFile {
     if (Buffer.compare(tail.readSync(0, file.size()), contentsOf(file)) === 0) succeeds(moveToDisk);
     else removeTail();
   }
+  usesTail = usesTailAtOnce && tail === null;
   return {
     ...file,
     size: () => (tail ?? file).size(),
     readSync: (position, length) => (tail ?? file).readSync(position, length),
     writeSync(bytes, position) {
-      if (usesTail && succeeds(() => (tail ??= disk.open(tailPath, 'create')).writeSync(bytes, position))) return;
+      if (usesTail && succeeds(() => openTail().writeSync(bytes, position))) return;
       moveToDisk();
       file.writeSync(bytes, position);
     },
@@ -86,6 +97,25 @@ export function withTails(disk: Disk, directory: string): Disk {
     remove(path) {
       removeIfAny(disk, tailOf(path));
       disk.remove(path);
+    },
+  };
+}
+
+/** Returns a disk on which appends to one file go to its tail. */
+export function withTailOf(disk: Disk, filePath: string, directory: string): Disk {
+  const tailPath = `${directory}/${basename(filePath)}`;
+  return {
+    ...disk,
+    open(path, mode) {
+      if (path !== filePath) return disk.open(path, mode);
+      // A start only reads the file, but must move its tail to the disk.
+      if (mode === 'read' && disk.exists(tailPath))
+        succeeds(() => withTail(disk, disk.open(path, 'readWrite'), tailPath).close());
+      return withTail(disk, disk.open(path, mode), tailPath, true);
+    },
+    rename(from, to) {
+      disk.rename(from, to);
+      if (to === filePath) removeIfAny(disk, tailPath);
     },
   };
 }
