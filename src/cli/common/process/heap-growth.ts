@@ -30,6 +30,8 @@ const LATE_MS = 100;
 const PERCENT_MAX = 300;
 /** A lone idle broker takes 2 to 3 % of a core, and one that gets a row a second from 1,000 hosts at least 10 %. */
 const BUSY_CORES = 0.08;
+/** Above this mean, a heap that V8 keeps small costs time, and has higher peaks. A broker that gets 50 scraped targets takes 5 %. */
+const RESTING_CORES = 0.04;
 /** With fewer collections of the young generation in an interval, a row is acknowledged before it has survived two of them. */
 const YOUNG_COLLECTIONS_MIN = 2;
 /** V8 sets the room at each full collection. It gives more only if the one before was within this time, so a moderate load gets both in turn. */
@@ -51,6 +53,8 @@ function busyPercent(): number {
 export function sizeHeapByLoad(clock: Clock, isAlone: () => boolean = () => false): void {
   let last = { atMs: clock.monotonic(), usedMs: cpuMs(), cores: 0, youngCollections: 0 };
   let youngCollections = 0;
+  /** Of the last five intervals, roughly. A start is busy. */
+  let meanCores = 1;
   let fullAtMs = Number.NEGATIVE_INFINITY;
   let lateTimes = 0;
   let starvedAtMs = Number.NEGATIVE_INFINITY;
@@ -85,11 +89,12 @@ export function sizeHeapByLoad(clock: Clock, isAlone: () => boolean = () => fals
     const usedMs = cpuMs();
     const cores = (usedMs - last.usedMs) / (atMs - last.atMs);
     if (cores > BUSY_CORES) clock.after(0, () => noteLateness(atMs));
+    meanCores += (cores - meanCores) / 5;
     const isBusy = Math.min(cores, last.cores) > BUSY_CORES;
     setGrowth(
       isBusy && atMs - fullAtMs < FULL_APART_MS,
       isBusy && Math.min(youngCollections, last.youngCollections) >= YOUNG_COLLECTIONS_MIN,
-      !isBusy,
+      meanCores < RESTING_CORES,
     );
     last = { atMs, usedMs, cores, youngCollections };
     youngCollections = 0;
