@@ -4,7 +4,8 @@
 // Invariants
 //   1. A schema is kept while a row in the queue has it, or the last acknowledged row.
 //   2. A row is written to disk only after its schema. An append is synced in the background when the queue is, because most rows are
-//      acknowledged before that. So a loss of power may cost the newest rows, as it may in the queue.
+//      acknowledged before that. So a loss of power may cost the newest rows, as it may in the queue. Until that sync, "on disk" may mean
+//      in a tail (queue-tails.ts). A nearly full disk may refuse that tail, and then a reboot costs the rows that need it.
 //   3. An id that a row in the queue has is never given to another schema.
 //   4. A damaged file is set aside, and so are the files of the queue with rows whose schemas are lost.
 //   5. A file that cannot be read, or has a newer format, stays as it is, and so does the queue. The file also stays while the queue is

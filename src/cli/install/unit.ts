@@ -40,7 +40,7 @@ const RUNTIME = '/run/vedette-agent';
 /** A killed agent leaves rows and their schemas there (queue-tails.ts). The host may shut down before the next agent finds them. */
 export const KEEP_TAILS = [
   'cd "$0" || exit',
-  `[ -s schemas ] && cmp -s -n $(wc -c <schemas) schemas ${RUNTIME}/schemas && cat ${RUNTIME}/schemas 1<>schemas`,
+  `[ -s schemas ] && [ -s ${RUNTIME}/schemas ] && [ "$(head -c $(wc -c <schemas) ${RUNTIME}/schemas | cksum)" = "$(cksum <schemas)" ] && cat ${RUNTIME}/schemas 1<>schemas`,
   `for file in */*.q; do [ -s $file ] || [ ! -s ${RUNTIME}/$file ] || cp ${RUNTIME}/$file $file; done`,
 ].join('; ');
 

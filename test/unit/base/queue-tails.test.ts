@@ -5,7 +5,7 @@ import { createMemoryDisk } from '../../../scenarios/engine/world/memory-disk.ts
 import { addToQueue } from '../../../src/actors/agent/recorder.ts';
 import { decodeRow, openSchemaTable } from '../../../src/actors/agent/schema-table.ts';
 import type { Disk } from '../../../src/actors/base/stores/disk/disk.ts';
-import { withTailOf, withTails } from '../../../src/actors/base/stores/queue/queue-tails.ts';
+import { dropStaleTails, withTailOf, withTails } from '../../../src/actors/base/stores/queue/queue-tails.ts';
 import { openQueue } from '../../../src/actors/base/stores/queue/queue.ts';
 import { crc32c } from '../../../src/core/base/crc32c.ts';
 import { limits } from '../../../src/core/base/limits.ts';
@@ -64,10 +64,11 @@ function createHost(hasTails = true) {
   }
 
   /** Starts an agent on a busy host: each row has a series of its own, and so a new schema. */
-  function startBusy() {
-    const agent = start();
+  function startBusy(usesTails = hasTails) {
+    if (usesTails) dropStaleTails(disk, '/data/schemas', '/run', '/run');
+    const agent = start(usesTails ? withTails(disk, '/run') : disk);
     memory.makeDirectory('/data');
-    const schemas = openSchemaTable(hasTails ? withTailOf(disk, '/data/schemas', '/run') : disk, '/data', () => {});
+    const schemas = openSchemaTable(usesTails ? withTailOf(disk, '/data/schemas', '/run') : disk, '/data', () => {});
     schemas.follow(agent.queue);
     function add(...metrics: string[]): void {
       for (const metric of metrics) {
@@ -239,6 +240,20 @@ test('schemas that a full disk has refused follow when it has room, although no 
   agent.kill();
   host.losePower();
   assert.equal(host.startBusy().unsent(), ['a', 'a']);
+});
+
+test('a row in a tail never gets the schema to which an agent without a runtime directory has given its id', () => {
+  const host = createHost();
+  const killed = host.startBusy();
+  killed.add('first');
+  killed.ackAll();
+  killed.add('cpu');
+  killed.kill();
+  const between = host.startBusy(false);
+  between.add('memory');
+  between.ackAll();
+  between.stop();
+  assert.equal(host.startBusy().unsent(), []);
 });
 
 test('whatever happens, the queue has the same unsent rows and schemas as one without a runtime directory', () => {

@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import type { LastWordsPorts } from '../../../actors/agent/watch/last-words.ts';
 import { isSystemError, isUnwritable, type Disk } from '../../../actors/base/stores/disk/disk.ts';
 import { crc32c } from '../../../actors/base/stores/native-functions.ts';
-import { withTailOf, withTails } from '../../../actors/base/stores/queue/queue-tails.ts';
+import { dropStaleTails, withTailOf, withTails } from '../../../actors/base/stores/queue/queue-tails.ts';
 import { openQueue } from '../../../actors/base/stores/queue/queue.ts';
 import { createWaitingDisk } from '../../../actors/base/stores/disk/waiting-disk.ts';
 import { describeError } from '../../../core/base/errors.ts';
@@ -42,10 +42,12 @@ export function openQueues(disk: Disk, directory: string, { clock, warn }: Pick<
       warn: warnOf,
       limits: limits.agent,
     });
+  const schemas = `${directory}/schemas`;
+  if (runtimeDirectory) dropStaleTails(disk, schemas, runtimeDirectory, `${runtimeDirectory}/queue`);
   // The lock of this queue also covers the schemas and the counters.
   const ownDisk = waitingDisk();
   const queue = queueIn(`${directory}/queue`, warn, ownDisk);
-  const schemaDisk = runtimeDirectory ? withTailOf(ownDisk, `${directory}/schemas`, runtimeDirectory) : ownDisk;
+  const schemaDisk = runtimeDirectory ? withTailOf(ownDisk, schemas, runtimeDirectory) : ownDisk;
   return { queueIn, schemaDisk, queue, runtimeDirectory, mayWrite: () => !ownDisk.isWaiting() };
 }
 

@@ -4,7 +4,7 @@
 //
 //   on the disk ── emptied ──▶ in the tail ── synced, closed, found by a start, or no room for the tail ──▶ on the disk
 //
-// The file of schemas (agent/schema-file.ts) only grows. Its tail begins as a copy of it, at the first append.
+// The file of schemas (agent/schema-file.ts) is never emptied. Its tail begins as a copy of it, at the first append.
 //
 // Invariants
 //   1. Of a queue's files, only one that was emptied gets a tail. So the records of an outage go straight to the disk after its first sync, also after a start.
@@ -118,4 +118,26 @@ export function withTailOf(disk: Disk, filePath: string, directory: string): Dis
       if (to === filePath) removeIfAny(disk, tailPath);
     },
   };
+}
+
+function readFile(disk: Disk, path: string): Uint8Array {
+  const file = disk.open(path, 'read');
+  try {
+    return contentsOf(file);
+  } finally {
+    file.close();
+  }
+}
+
+/**
+ * Removes the tails of a queue if the tail of its schemas is a leftover. An agent without a runtime directory has then run, and has given
+ * the ids in their rows to other schemas. Call it before the queue is opened.
+ */
+export function dropStaleTails(disk: Disk, schemasPath: string, directory: string, queueTails: string): void {
+  succeeds(() => {
+    const tail = readFile(disk, `${directory}/${basename(schemasPath)}`);
+    const saved = readFile(disk, schemasPath);
+    if (Buffer.compare(tail.subarray(0, saved.length), saved.subarray(0, tail.length)) === 0) return;
+    for (const name of disk.list(queueTails)) removeIfAny(disk, `${queueTails}/${name}`);
+  });
 }
