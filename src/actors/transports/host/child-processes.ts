@@ -85,7 +85,7 @@ function environment(): NodeJS.ProcessEnv {
 /** The same flags as in bin/vedette, where they are explained. */
 const V8_FLAGS = ['--max-semi-space-size=32'];
 const agentV8Flags = (): string[] => [
-  `--max-semi-space-size=${process.env['VEDETTE_SCRAPE_CONFIG'] ? 16 : 1}`,
+  `--max-semi-space-size=${process.env['VEDETTE_SCRAPE_CONFIG'] ? 8 : 1}`,
   '--no-opt',
   '--no-maglev',
 ];

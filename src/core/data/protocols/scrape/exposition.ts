@@ -35,6 +35,18 @@ export interface SampleLine {
   readonly time: Millis | null;
 }
 
+/** The lines that end with a line feed, one at a time. A list of them all would live long enough to reach the old generation of the heap. */
+export function* splitLines(text: string): Generator<string> {
+  for (let from = 0, to = text.indexOf('\n'); to >= 0; from = to + 1, to = text.indexOf('\n', from))
+    yield text.slice(from, to);
+}
+
+export function countLines(text: string): number {
+  let count = 0;
+  for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) count++;
+  return count;
+}
+
 /** Returns the sample, or the reason why the line has none. @param line without white space at its ends. */
 export function readSample(line: string): SampleLine | string {
   const parts = SAMPLE.exec(line);
@@ -50,7 +62,7 @@ export function readSample(line: string): SampleLine | string {
 
 export function readNumber(text: string): number | null {
   if (DECIMAL.test(text)) {
-    const number = Number(text);
+    const number = Number.parseFloat(text);
     return Number.isFinite(number) ? number : null;
   }
   const parts = NOT_FINITE.exec(text);

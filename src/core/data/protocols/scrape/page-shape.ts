@@ -14,8 +14,10 @@ const DROPPED = -2;
 const SOME_TIME = 2 ** 40;
 /** Units of work for a line or a series. */
 const UNITS = 500;
+/** And for a line that fits. */
+const TAKE_UNITS = 30;
 
-const isIgnored = (line: string): boolean => line === '' || line.startsWith('# HELP');
+const isIgnored = (text: string, from = 0, to = text.length): boolean => from === to || text.startsWith('# HELP', from);
 
 export class PageShape {
   /** The scrapes that it has served. */
@@ -39,7 +41,7 @@ export class PageShape {
    * Returns false if a line has more than a series and a value, or if a series is on the page twice.
    * @param series those of the requests, in their order. @param own how many of the first are not on the page.
    */
-  *learn(lines: readonly string[], series: readonly Series[], own: number, known: KnownSeries): Work<boolean> {
+  *learn(lines: Iterable<string>, series: readonly Series[], own: number, known: KnownSeries): Work<boolean> {
     const placeOf = yield* this.#encode(series);
     this.#ownPlaces = [...placeOf.values()].slice(0, own);
     const heads: string[] = [];
@@ -94,15 +96,35 @@ export class PageShape {
     return at < 128 ** (TIME_END - TIME_AT);
   }
 
-  /** Takes the next line of the page. Returns false if it does not fit. */
-  take(line: string): boolean {
-    if (isIgnored(line)) return true;
+  /**
+   * Takes the next lines of the page. Returns false if they do not fit. It does not split them: V8 is slow with a mix of its kinds of strings.
+   * @param lines each ends with a line feed.
+   */
+  *take(lines: string, lineSizeMax: number): Work<boolean> {
+    let units = 0;
+    for (let from = 0; from < lines.length; ) {
+      const to = lines.indexOf('\n', from);
+      if (to - from > lineSizeMax || !this.#takeLine(lines, from, to)) return false;
+      from = to + 1;
+      units += TAKE_UNITS;
+      if (units < SLICE) continue;
+      yield units;
+      units = 0;
+    }
+    yield units;
+    return true;
+  }
+
+  #takeLine(lines: string, from: number, to: number): boolean {
+    if (isIgnored(lines, from, to)) return true;
     const place = this.#places[this.#line];
     if (place === undefined) return false;
     const head = this.#text.slice(this.#line === 0 ? 0 : this.#ends[this.#line - 1], this.#ends[this.#line]);
+    const valueFrom = from + head.length;
     this.#line++;
-    if (place === COMMENT) return line === head;
-    const value = line.slice(0, head.length) === head ? readNumber(line.slice(head.length)) : null;
+    if (lines.slice(from, valueFrom) !== head) return false;
+    if (place === COMMENT) return valueFrom === to;
+    const value = readNumber(lines.slice(valueFrom, to));
     if (value !== null && place !== DROPPED) this.#put(place, value);
     return value !== null;
   }

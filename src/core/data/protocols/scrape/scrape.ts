@@ -15,7 +15,7 @@ import { STALE } from '../../series/sample-record.ts';
 import { sizeText } from '../../../base/text/units.ts';
 import { each, type Work } from '../../../base/work.ts';
 import { compactOrder, ScrapeEncoder } from './encode-scrape.ts';
-import { readNumber, readSample, readTypes } from './exposition.ts';
+import { countLines, readNumber, readSample, readTypes, splitLines } from './exposition.ts';
 import type { KnownSeries, LabelRules, Series } from './known-series.ts';
 import { PageShape } from './page-shape.ts';
 
@@ -127,7 +127,7 @@ export class Scrape {
   #failure = '';
   #zeros: readonly string[] = [];
   /** The lines so far, while they may have to be read again or become a shape. */
-  #page: string[] | null;
+  #page: string | null;
   /** True while they fit the shape of the last page. */
   #fits: boolean;
 
@@ -135,7 +135,7 @@ export class Scrape {
     const { known, rules, isBare, canEnd, at } = options;
     const { shape, options: last } = known.shaped ?? {};
     this.#options = options;
-    this.#page = shape !== undefined || known.calm >= known.calmNeeded ? [] : null;
+    this.#page = shape !== undefined || known.calm >= known.calmNeeded ? '' : null;
     this.#fits =
       shape?.begin(at) === true && last?.rules === rules && last?.isBare === isBare && last?.canEnd === canEnd;
     if (shape === undefined) known.follow(rules);
@@ -166,31 +166,31 @@ export class Scrape {
 
   *read(piece: string): Work<void> {
     const { pageSizeMax, lineSizeMax } = this.#options.limits;
-    const lines = piece.slice(0, Math.max(0, pageSizeMax - this.#size)).split('\n');
+    let text = piece.slice(0, Math.max(0, pageSizeMax - this.#size));
     this.#size += piece.length;
     // A line that is too long needs no more of its text to be refused.
-    lines[0] = this.#rest.length > lineSizeMax ? this.#rest : this.#rest + lines[0];
-    this.#rest = lines.pop() ?? '';
-    this.#lines += lines.length;
+    if (this.#rest.length > lineSizeMax) text = text.includes('\n') ? text.slice(text.indexOf('\n')) : '';
+    const end = text.lastIndexOf('\n') + 1;
+    const lines = end === 0 ? '' : this.#rest + text.slice(0, end);
+    this.#rest = end === 0 ? this.#rest + text : text.slice(end);
+    this.#lines += countLines(lines);
     // The timeout does not count the time in which the agent reads, and empty lines reach the limit of the size only after minutes.
     if (this.#lines > linesMax) return this.fail(`it has more than ${linesMax} lines`);
     yield* this.#readLines(lines);
   }
 
-  *#readLines(lines: readonly string[]): Work<void> {
+  /** @param lines each ends with a line feed. */
+  *#readLines(lines: string): Work<void> {
     const { known, limits: bounds } = this.#options;
     const shape = known.shaped?.shape;
     if (this.#size > bounds.shapeSizeMax || this.isCut) this.#fits = false;
-    if (this.#fits)
-      yield* each(lines, LINE_UNITS / 5, (line) => {
-        this.#fits &&= line.length <= bounds.lineSizeMax && shape?.take(line) === true;
-      });
+    this.#fits &&= shape !== undefined && (yield* shape.take(lines, bounds.lineSizeMax));
     if (!this.#fits) {
       yield* this.#leaveShape();
-      yield* each(lines, LINE_UNITS, (line) => this.#readLine(line));
+      yield* each(splitLines(lines), LINE_UNITS, (line) => this.#readLine(line));
     }
     if (this.#size > bounds.shapeSizeMax) this.#page = null;
-    if (this.#page !== null) for (const line of lines) this.#page.push(line);
+    if (this.#page !== null) this.#page += lines;
   }
 
   *#leaveShape(): Work<void> {
@@ -198,7 +198,7 @@ export class Scrape {
     if (known.shaped === null) return;
     yield* restoreSeries(known);
     known.follow(rules);
-    yield* each(this.#page ?? [], LINE_UNITS, (line) => this.#readLine(line));
+    yield* each(splitLines(this.#page ?? ''), LINE_UNITS, (line) => this.#readLine(line));
   }
 
   /** @param zeros further series that are 0, like `up`. */
@@ -214,7 +214,7 @@ export class Scrape {
     if (this.#size > sizeLimit)
       this.#failure ||= `body_size_limit exceeded: the page has more than ${sizeText(sizeLimit)}`;
     const isWhole = this.#failure === '';
-    if (isWhole && !this.isCut) yield* this.#readLines([this.#rest]);
+    if (isWhole && !this.isCut) yield* this.#readLines(`${this.#rest}\n`);
     if (!isWhole || known.shaped?.shape.isComplete === false) yield* this.#leaveShape();
     const { shaped } = known;
     this.#samples += shaped?.samples ?? 0;
@@ -281,7 +281,7 @@ export class Scrape {
     if (this.#page === null || this.hasLosses || known.calm < known.calmNeeded) return;
     const shape = new PageShape();
     const series = [...own, ...order.map((index) => this.#series[index] as Series)];
-    if (yield* shape.learn(this.#page, series, own.size, known)) {
+    if (yield* shape.learn(splitLines(this.#page), series, own.size, known)) {
       known.clear();
       known.shaped = { shape, options, samples: this.#samples, dropped: this.#dropped };
     } else {
