@@ -4,6 +4,9 @@
 // sample to a sum: 10 ns. The figure may be rough, because it only decides when `streams/run-work.ts` looks at the clock.
 //
 // Invariant: the work between two yields has a bound that does not grow with the number of series, steps or hosts.
+//
+// On a frequent path, declare a generator outside of functions. For each new generator function, V8 makes a hidden class in the old
+// generation of the heap. That slows its callers, and keeps all that the function refers to until the next full collection.
 
 export type Work<T> = Generator<number, T, unknown>;
 

@@ -95,18 +95,21 @@ export function* addMetrics(
   if (first === undefined) return;
   const byMetric = first.store.index.metrics;
   const names = metrics.map((selector) => parseSelector(selector).name);
-  const [isNamed, isWanted] = [matchNames(names), matchSeries(metrics)];
+  const isNamed = matchNames(names);
   const units = 10 + 5 * metrics.join().length;
   const lists: (readonly Definition[])[] = [];
   const tried = names.length === 0 || names.some(isGlob) ? byMetric.keys() : new Set(names);
   yield* each(tried, units, (name) => isNamed(name) && lists.push(byMetric.get(name) ?? []));
   const count = lists.reduce((sum, { length }) => sum + length, 0);
+  if (count === 0) return;
   const own = hosts.length === 1 ? first.inStore?.series : undefined;
-  function* candidates(): Iterable<Definition> {
-    if (own !== undefined && own.size < count) yield* own.keys();
-    else for (const list of lists) yield* list;
-  }
-  yield* addStored(hosts, candidates(), (one) => isAllowed(one) && isWanted(one.definition), range, units);
+  const candidates = own !== undefined && own.size < count ? own.keys() : joined(lists);
+  const isWanted = matchSeries(metrics);
+  yield* addStored(hosts, candidates, (one) => isAllowed(one) && isWanted(one.definition), range, units);
+}
+
+function* joined(lists: readonly (readonly Definition[])[]): Iterable<Definition> {
+  for (const list of lists) yield* list;
 }
 
 /** @param units the work for a test that answers at once. */

@@ -79,13 +79,15 @@ export function* plan(
   const selection = selectLabels(request);
   const { job, nameGroups } = yield* planGroups(selection?.request ?? request, shards, memory, hostNumbers);
   if (selection === null) return { job, nameGroups };
-  return {
-    job,
-    *nameGroups(reduced) {
-      const { groups, missingThroughMs } = yield* nameGroups(reduced);
-      return { ...(yield* selection.select(groups)), missingThroughMs };
-    },
-  };
+  return { job, nameGroups: (reduced) => selected(nameGroups(reduced), selection) };
+}
+
+function* selected(
+  naming: Work<PartialResult>,
+  selection: NonNullable<ReturnType<typeof selectLabels>>,
+): Work<PartialResult> {
+  const { groups, missingThroughMs } = yield* naming;
+  return { ...(yield* selection.select(groups)), missingThroughMs };
 }
 
 function* planGroups(
@@ -109,18 +111,22 @@ function* planGroups(
   };
   return {
     job: { fn, startMs, endMs, stepMs: stepMs ?? 0, steps, slabs, headers, hosts, ...series, ...sizes, top },
-    *nameGroups(reduced, isWanted) {
+    nameGroups(reduced, isWanted) {
       const { groups, cells } = reduced;
       const places: number[] = [];
       for (let at = 0; at < groups.length; at++)
         if (isWanted?.(hostGroups.names[groups[at] ?? 0] ?? '', cells, at * CELL) !== false) places.push(at);
-      return {
-        groups: yield* split(reduced, places, steps, keyOf),
-        groupsWithValue: reduced.groupsWithValue,
-        missingThroughMs,
-      };
+      return resultOf(split(reduced, places, steps, keyOf), reduced, missingThroughMs);
     },
   };
+}
+
+function* resultOf(
+  groups: Work<PartialResult['groups']>,
+  { groupsWithValue }: Reduced,
+  missingThroughMs: PartialResult['missingThroughMs'],
+): Work<PartialResult> {
+  return { groups: yield* groups, groupsWithValue, missingThroughMs };
 }
 
 function describeHosts({ hosts: patterns, by }: ReduceRequest, shards: readonly ReadableShard[], hostNumbers: number) {

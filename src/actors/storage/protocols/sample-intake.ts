@@ -244,12 +244,11 @@ function readerOf(
     const message = `the decompressed body has ${length} bytes; the maximum is ${sizeText(requestBytesMax)}. Send fewer samples in a request`;
     throw new VedetteError('RESOURCE_EXHAUSTED', message, { field: 'body' });
   }
-  return {
-    bytes: length,
-    *read(batch) {
-      for (const one of bodies) yield* readCompressed(one, version, batch);
-    },
-  };
+  return { bytes: length, read: (batch) => readBodies(bodies, version, batch) };
+}
+
+function* readBodies(bodies: readonly Uint8Array[], version: 1 | 2, batch: SampleBatch): Work<void> {
+  for (const body of bodies) yield* readCompressed(body, version, batch);
 }
 
 function notRemoteWrite(version: 1 | 2, error: unknown): VedetteError {

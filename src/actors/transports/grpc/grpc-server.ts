@@ -264,6 +264,10 @@ function monitorHandlers(service: MonitorService): UntypedServiceImplementation 
     aggregate: unary(async (request: vedette.v1.AggregateRequest, context) =>
       runTransportWork(encodeAggregate(await service.aggregate(request, context)), context.signal),
     ),
+    write: unary(async (request: vedette.v1.WriteRequest, context) =>
+      // An ended call lives until the next full collection, and would keep the bodies.
+      service.write(request, context).finally(() => Object.assign(request, { body: null, moreBodies: [] })),
+    ),
     reportMetrics: (stream: ServerDuplexStream<vedette.v1.ReportRequest, vedette.v1.IReportResponse>) =>
       reportMetrics(service, stream),
     streamMetrics: (stream: ServerWritableStream<vedette.v1.MetricsRequest, vedette.v1.IMetricsResponse>) => {

@@ -23,19 +23,26 @@ export function refusalOf(type: Decoder | null, encoded: Uint8Array): VedetteErr
   }
 }
 
-/** grpc-js has no option for this method of its calls. */
-interface Decompressing {
+/** grpc-js has no options for these parts of its calls. */
+interface InnerCall {
+  decoder: unknown;
   decompressMessage(message: Buffer, encoding: string): Buffer | Promise<Buffer>;
 }
 
 /** Lets compressed messages take turns, and ends a call whose message was refused. It must be the first interceptor. */
 export const sizeChecks: ServerInterceptor = (_, call) => {
-  const inner = call as unknown as Decompressing;
+  const inner = call as unknown as InnerCall;
   const decompress = inner.decompressMessage.bind(inner);
   inner.decompressMessage = (message, encoding) =>
     encoding === 'identity' ? decompress(message, encoding) : unzipInTurn(async () => decompress(message, encoding));
   const start = call.start.bind(call);
   call.start = (listener) => {
+    const cancelled = listener.onCancel.bind(listener);
+    listener.onCancel = () => {
+      cancelled();
+      // An ended call lives until the next full collection, and its decoder has the pieces of the last message.
+      inner.decoder = null;
+    };
     const receive = listener.onReceiveMessage.bind(listener);
     listener.onReceiveMessage = (message: unknown) =>
       message instanceof VedetteError ? call.sendStatus(toStatus(message)) : receive(message);

@@ -150,6 +150,32 @@ async function follow(request: HttpRequest, options: HttpOptions, signal: AbortS
   }
 }
 
+/** The end of a request, as its body sees it. */
+interface Ending {
+  readonly signal: AbortSignal;
+  /** Stops the clock of the timeout. Returns a function that starts it again. */
+  pause(): () => void;
+  close(): void;
+  failed(error: unknown): never;
+}
+
+async function* bodyOf(response: Answered['response'], ending: Ending): AsyncGenerator<Buffer> {
+  try {
+    const encoding = response.headers['content-encoding'] ?? '';
+    for await (const piece of decompress(response[Symbol.asyncIterator](), encoding, 'strict')) {
+      const resume = ending.pause();
+      yield piece;
+      resume();
+    }
+    // A body without a length ends when its connection closes, even if this side closed it.
+    ending.signal.throwIfAborted();
+  } catch (error) {
+    ending.failed(error);
+  } finally {
+    ending.close();
+  }
+}
+
 /** Resolves when the head of the response has arrived. Rejects with `HttpTimeout`, the reason of the signal, or an error of Node.js. */
 export async function httpRequest(request: HttpRequest, options: HttpOptions): Promise<HttpResponse> {
   const ending = new AbortController();
@@ -172,28 +198,19 @@ export async function httpRequest(request: HttpRequest, options: HttpOptions): P
     throw signal.aborted ? signal.reason : error;
   }
 
-  async function* body(): AsyncGenerator<Buffer> {
-    try {
-      const encoding = response.headers['content-encoding'] ?? '';
-      for await (const piece of decompress(response[Symbol.asyncIterator](), encoding, 'strict')) {
-        clearTimeout(timer);
-        const leftMs = deadline - performance.now();
-        yield piece;
-        deadline = performance.now() + leftMs;
-        timer = setTimeout(giveUp, Math.max(1, leftMs));
-      }
-      // A body without a length ends when its connection closes, even if this side closed it.
-      signal.throwIfAborted();
-    } catch (error) {
-      failed(error);
-    } finally {
-      close();
-    }
+  function pause(): () => void {
+    clearTimeout(timer);
+    const leftMs = deadline - performance.now();
+    return () => {
+      deadline = performance.now() + leftMs;
+      timer = setTimeout(giveUp, Math.max(1, leftMs));
+    };
   }
 
   answered = await follow(request, options, signal).catch(failed);
   const { response, withoutLoginAt = '' } = answered;
-  return { status: response.statusCode ?? 0, headers: response.headers, withoutLoginAt, body: body(), close };
+  const body = bodyOf(response, { signal, pause, close, failed });
+  return { status: response.statusCode ?? 0, headers: response.headers, withoutLoginAt, body, close };
 }
 
 /** Reads only the first bytes of a body. Never rejects, because the status decides even if the rest is cut off. */

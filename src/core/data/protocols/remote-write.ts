@@ -35,9 +35,9 @@ const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 /** @param message the decompressed body. @throws MalformedMessage, and the errors of `batch`. */
 export function* readRemoteWrite(message: Uint8Array, version: 1 | 2, batch: SampleBatch): Work<void> {
   const scrape = version === 2 && message.length <= SHAPE_BYTES_MAX ? readScrape(message) : null;
-  const known = scrape && batch.findByShape(scrape.shape);
+  const known = scrape && batch.findByShape(shapeOf(scrape));
   if (scrape && known) {
-    known.forEach((series, at) => batch.add(series, scrape.time, scrape.values[at] ?? Number.NaN));
+    addScrape(scrape, known, batch);
     yield 10 * known.length;
     return;
   }
@@ -64,11 +64,20 @@ export function* readRemoteWrite(message: Uint8Array, version: 1 | 2, batch: Sam
     yield units;
     units = 0;
   }
-  if (scrape?.values.length === found.length) batch.noteShape(scrape.shape, found);
+  if (scrape?.places.length === found.length) batch.noteShape(shapeOf(scrape), found);
 }
 
-/** Splits a request into its shape and its samples. Returns null unless all have the same time, and none is a stale marker. */
-function readScrape(message: Uint8Array): { shape: DataView; time: number; values: number[] } | null {
+/** A request with one sample for each series. */
+interface Scrape {
+  readonly message: Uint8Array;
+  readonly view: DataView;
+  /** Where its values begin. */
+  readonly places: readonly number[];
+  readonly time: number;
+}
+
+/** Returns null unless all samples have the same time, and none is a stale marker. */
+function readScrape(message: Uint8Array): Scrape | null {
   const places = valuePlaces(message);
   if (places?.[0] === undefined) return null;
   const reader = new WireReader(message);
@@ -80,14 +89,28 @@ function readScrape(message: Uint8Array): { shape: DataView; time: number; value
     view.getInt16(place + TIME_AT + 4) === view.getInt16(first + 4) &&
     !isStale(view, place);
   if (reader.at !== places[0] + TIME_END || !places.every(isUsual)) return null;
-  const shape = new DataView(new Uint8Array(message).buffer);
-  const values = places.map((place) => {
+  return { message, view, places, time };
+}
+
+/** New memory would cost more than finding the shape. */
+const shapeBytes = new Uint8Array(SHAPE_BYTES_MAX);
+
+/** The request without its values and times. The next call overwrites it. */
+function shapeOf({ message, places }: Scrape): DataView {
+  const shape = new DataView(shapeBytes.buffer, 0, message.length);
+  shapeBytes.set(message);
+  for (const place of places) {
     shape.setFloat64(place, 0);
     shape.setFloat64(place + TIME_END - 8, 0);
-    const value = view.getFloat64(place, true);
-    return Number.isNaN(value) ? Number.NaN : value;
-  });
-  return { shape, time, values };
+  }
+  return shape;
+}
+
+function addScrape({ view, places, time }: Scrape, known: readonly KnownSeries[], batch: SampleBatch): void {
+  for (let at = 0; at < known.length; at++) {
+    const value = view.getFloat64(places[at] ?? 0, true);
+    batch.add(known[at] as KnownSeries, time, Number.isNaN(value) ? Number.NaN : value);
+  }
 }
 
 /**
