@@ -40,9 +40,27 @@ const withoutUnusedMethods = {
   },
 };
 
+/**
+ * Rolldown gives each export of a shared file a getter. V8 then keeps the exports in a hash table, and cannot inline a call of one. So an
+ * export that has its value from the start, and never gets another, becomes a plain property.
+ */
+const withPlainExports = {
+  name: 'with-plain-exports',
+  renderChunk(code) {
+    const getter =
+      /^Object\.defineProperty\(exports, (.[\w$]+.), \{\s+enumerable: true,\s+get: function ?\(\) \{\s+return ([\w$]+);\s+\}\s+\}\);$/gm;
+    const declaration = /^(?:const|class|(?:async )?function\*?|var(?= \S+ = class )) (\[.*?\]|[\w$]+)/gm;
+    const fixed = new Set([...code.matchAll(declaration)].flatMap(([, names]) => names.match(/[\w$]+/g)));
+    const plain = (whole, key, value) =>
+      fixed.has(value) || /^\d/.test(value) ? `exports[${key}] = ${value};` : whole;
+    // The exports are the end of a file, so the source map stays right.
+    return { code: code.replace(getter, plain), map: null };
+  },
+};
+
 const options = {
   ...BUNDLE_OPTIONS,
-  plugins: [withoutUnusedMethods, ...BUNDLE_OPTIONS.plugins],
+  plugins: [withoutUnusedMethods, withPlainExports, ...BUNDLE_OPTIONS.plugins],
   // Tests and benchmarks change limits before the program starts.
   input: { main: 'src/cli/main.ts', limits: 'src/core/base/limits.ts' },
   output: {

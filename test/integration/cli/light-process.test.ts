@@ -1,7 +1,7 @@
 // level: slow
 // What a process loads and holds, as bin/vedette starts it.
 import { spawnSync } from 'node:child_process';
-import { cpSync, existsSync, readFileSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { test } from 'uvu';
@@ -40,6 +40,13 @@ test('the command cluster loads no code of a broker', () => {
   const sources = sourcesOf('cluster', '--help');
   assert.match(sources, 'cluster-tables.ts');
   for (const part of ['actors/cluster/raft/', 'rules/built-in.ts', 'lezer']) assert.not.match(sources, part);
+});
+
+test('the files of the bundle export plain properties, which V8 can inline', () => {
+  const files = readdirSync('dist/bundle').filter((name) => name.endsWith('.cjs'));
+  const code = files.map((name) => readFileSync(join('dist/bundle', name), 'utf8')).join();
+  const getters = code.split('Object.defineProperty(exports,').length - 1;
+  assert.ok(getters < files.length / 2, `${files.length} files have ${getters} getters`);
 });
 
 test('V8 accepts the saved bytecode of a command', () => {
