@@ -94,6 +94,19 @@ test('an overload holds a critical rule for three minutes, and a warning for as 
   assert.equal(await news(120), ['mild']);
 });
 
+test('an overload puts off the end of an alert only if its rule reads a series', async () => {
+  const page = { orders: 1 };
+  const { news, put } = await watched(page);
+  await put('busy', { promql: 'orders > 0', for: '0s', prometheus: { name: 'Busy' } });
+  await put('drill', { promql: 'vector(1) > 0', for: '0s', prometheus: { name: 'Drill' } });
+  assert.equal(await news(30), ['busy', 'drill']);
+  assert.equal(await news(60, true), ['brokers-overloaded']);
+  page.orders = 0;
+  await put('drill', { promql: 'vector(1) > 1', for: '0s', prometheus: { name: 'Drill' } });
+  assert.equal(await news(60, true), ['over: drill']);
+  assert.equal(await news(180), ['over: busy']);
+});
+
 test('a hold lists only some alerts of a fleet, and its time does not count toward `for`', async () => {
   const page = Object.fromEntries(Array.from({ length: 100 }, (_, shop) => [`orders{shop=${shop}}`, 1]));
   const { news, put, alerts, alertsOf } = await watched(page);

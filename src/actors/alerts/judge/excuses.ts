@@ -8,7 +8,7 @@
 import type { Hold } from '../../../core/alerts/alert-log.ts';
 import { EXCUSE } from '../../../core/alerts/judge/verdict.ts';
 import { OVERLOAD_METRIC } from '../../../core/alerts/rules/built-in.ts';
-import { firesOnMissingRows } from '../../../core/alerts/rules/parsed-query.ts';
+import { firesOnMissingRows, matchersOf } from '../../../core/alerts/rules/parsed-query.ts';
 import type { Rule } from '../../../core/alerts/rules/rule.ts';
 import { remembered } from '../../../core/base/cached.ts';
 import type { Millis } from '../../../core/base/ids.ts';
@@ -27,6 +27,8 @@ export interface Excuses {
 
 const { rowsLateMs, excusedMaxMs, everyMs, holds } = limits.alerts;
 const needsAllRows = remembered((rule: Rule) => firesOnMissingRows(rule));
+/** False for a query such as `vector(1)` or `hour() < 6`. */
+const readsRows = remembered((rule: Rule) => rule.promql === '' || matchersOf(rule).length > 0);
 
 export const tellsOfOverload = ({ metric, isBuiltIn, off }: Rule): boolean =>
   metric === OVERLOAD_METRIC && isBuiltIn && !off;
@@ -47,6 +49,7 @@ export function createExcuses({ trouble, leaderlessShards, rules, clock }: Alert
   }
 
   function mayLackRows(rule: Rule, isPartial: boolean): boolean {
+    if (!readsRows(rule)) return false;
     const at = clock.monotonic();
     const { delayedAt, deafAt } = trouble();
     const mayRowsBeLate = isPartial || at - Math.max(delayedAt, leaderlessAt) < rowsLateMs;
