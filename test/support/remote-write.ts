@@ -11,7 +11,7 @@ import { SeriesBlocks } from '../../src/core/data/protocols/series-blocks.ts';
 import { timeAt } from '../../src/core/data/series/sample-record.ts';
 import { finish } from '../../src/core/base/work.ts';
 
-const ANY_TIME = { now: 0, pastMaxMs: Number.MAX_SAFE_INTEGER, futureMaxMs: Number.MAX_SAFE_INTEGER };
+export const ANY_TIME = { now: 0, pastMaxMs: Number.MAX_SAFE_INTEGER, futureMaxMs: Number.MAX_SAFE_INTEGER };
 
 /** @param message the decompressed body. */
 export function reportFromRemoteWrite(

@@ -4,13 +4,15 @@ import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
 import { limits } from '../../../src/core/base/limits.ts';
 import { finish } from '../../../src/core/base/work.ts';
+import { readRemoteWrite } from '../../../src/core/data/protocols/remote-write.ts';
+import { SampleBatch } from '../../../src/core/data/protocols/sample-batch.ts';
 import { KnownSeries } from '../../../src/core/data/protocols/scrape/known-series.ts';
 import { endSeries, type PageRules, Scrape } from '../../../src/core/data/protocols/scrape/scrape.ts';
 import { SeriesBlocks } from '../../../src/core/data/protocols/series-blocks.ts';
 import { STALE } from '../../../src/core/data/series/sample-record.ts';
 import { createRandom, type Random } from '../../../src/streams/random.ts';
 import { fc } from '../../support/fast-check.ts';
-import { reportFromRemoteWrite } from '../../support/remote-write.ts';
+import { ANY_TIME, reportFromRemoteWrite } from '../../support/remote-write.ts';
 
 const NOW = 1_800_000_000_000;
 const BOUNDS = { ...limits.scrape, samplesMax: 3_000, lineSizeMax: 100 };
@@ -33,8 +35,8 @@ interface Turn {
 }
 
 /** An agent with one target, and its broker. The plain ones keep no shapes. */
-function target(kind: 'quick' | 'plain', blocks = new CountingBlocks(1)) {
-  const known = new KnownSeries({ instance: 'web-1', job: 'shop' });
+function target(kind: 'quick' | 'plain', blocks = new CountingBlocks(1), instance = 'web-1') {
+  const known = new KnownSeries({ instance, job: 'shop' });
   const bounds = kind === 'quick' ? BOUNDS : { ...BOUNDS, shapeSizeMax: -1 };
   let number = 0;
 
@@ -121,6 +123,8 @@ function* turns(random: Random): Generator<Turn> {
     else if (oneIn(10)) lines = lines.toSpliced(place, 0, oneOf([...absent, 'load $']));
     else if (oneIn(15)) lines = lines.toSpliced(place, 0, oneOf(ODD_LINES));
     else if (oneIn(30)) lines = lines.toReversed();
+    // Another series takes the place of one, and has a name of the same length.
+    if (oneIn(10)) lines = lines.map((line) => line.replace('load1', 'load5').replace('disk="b"', 'disk="c"'));
     if (oneIn(20)) rules = oneOf(RULES);
     const page = `${lines.join('\n')}${oneIn(2) ? '\n' : ''}`
       .replaceAll('$', () => oneOf(oneIn(150) ? ODD_VALUES : USUAL_VALUES))
@@ -175,6 +179,35 @@ test('a page that changes at each scrape gets no further shape, until it is calm
   for (let turn = 0; turn < 5; turn++) scrape(pageOf(5, 1, 20));
   assert.notEqual(known.shaped, null);
   assert.equal(blocks.hits, 3);
+});
+
+test('a comment that has become longer gives its metric another type', () => {
+  const quick = target('quick');
+  const plain = target('plain');
+  for (const comment of ['# TYPE free', '# TYPE free', '# TYPE free counter']) {
+    const page = { pieces: [`${comment}\nfree 1\n`] };
+    assert.deepEqual(quick.scrape(page), plain.scrape(page));
+  }
+});
+
+test('requests that a broker reads in turns keep their own shapes', () => {
+  const blocks = new CountingBlocks(1);
+  const requestOf = (host: string) =>
+    Buffer.from(target('plain', blocks, host).scrape(pageOf(900, 1)).bytes[0] ?? '', 'base64');
+  const beginToRead = (request: Uint8Array) => {
+    const work = readRemoteWrite(request, 2, new SampleBatch({ blocks, times: ANY_TIME, checkHost() {} }));
+    assert.equal(work.next().done, false);
+    return work;
+  };
+  const one = requestOf('web-a');
+  const other = requestOf('web-b');
+  const readings = [beginToRead(one), beginToRead(other)];
+  for (const reading of readings) finish(reading);
+  for (const request of [one, other]) {
+    const { series } = reportFromRemoteWrite(request, { version: 2, blocks });
+    assert.deepEqual(series, reportFromRemoteWrite(request, { version: 2 }).series);
+  }
+  assert.equal(blocks.hits, 2);
 });
 
 test('a broker keeps the series of a shape while it comes, and then forgets both', () => {

@@ -8,10 +8,11 @@
 import type { Hold } from '../../../core/alerts/alert-log.ts';
 import { EXCUSE } from '../../../core/alerts/judge/verdict.ts';
 import { OVERLOAD_METRIC } from '../../../core/alerts/rules/built-in.ts';
-import { firesOnMissingRows, matchersOf } from '../../../core/alerts/rules/parsed-query.ts';
+import { exprOf, firesOnMissingRows } from '../../../core/alerts/rules/parsed-query.ts';
 import type { Rule } from '../../../core/alerts/rules/rule.ts';
 import { remembered } from '../../../core/base/cached.ts';
 import type { Millis } from '../../../core/base/ids.ts';
+import { selectorsIn } from '../../../core/data/promql/syntax.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { isCritical } from '../../../core/base/severity.ts';
 import type { AlertContext } from '../context.ts';
@@ -28,7 +29,7 @@ export interface Excuses {
 const { rowsLateMs, excusedMaxMs, everyMs, holds } = limits.alerts;
 const needsAllRows = remembered((rule: Rule) => firesOnMissingRows(rule));
 /** False for a query such as `vector(1)` or `hour() < 6`. */
-const readsRows = remembered((rule: Rule) => rule.promql === '' || matchersOf(rule).length > 0);
+const readsRows = remembered((rule: Rule) => rule.promql === '' || selectorsIn(exprOf(rule)).length > 0);
 
 export const tellsOfOverload = ({ metric, isBuiltIn, off }: Rule): boolean =>
   metric === OVERLOAD_METRIC && isBuiltIn && !off;

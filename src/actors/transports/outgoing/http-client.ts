@@ -150,7 +150,7 @@ async function follow(request: HttpRequest, options: HttpOptions, signal: AbortS
   }
 }
 
-/** The end of a request, as its body sees it. */
+/** Lets a body pause the timeout, and end the request. */
 interface Ending {
   readonly signal: AbortSignal;
   /** Stops the clock of the timeout. Returns a function that starts it again. */

@@ -64,11 +64,12 @@ export function* readRemoteWrite(message: Uint8Array, version: 1 | 2, batch: Sam
     yield units;
     units = 0;
   }
+  // Another request may have overwritten the shape during a pause.
   if (scrape?.places.length === found.length) batch.noteShape(shapeOf(scrape), found);
 }
 
 /** A request with one sample for each series. */
-interface Scrape {
+interface ScrapeRequest {
   readonly message: Uint8Array;
   readonly view: DataView;
   /** Where its values begin. */
@@ -77,7 +78,7 @@ interface Scrape {
 }
 
 /** Returns null unless all samples have the same time, and none is a stale marker. */
-function readScrape(message: Uint8Array): Scrape | null {
+function readScrape(message: Uint8Array): ScrapeRequest | null {
   const places = valuePlaces(message);
   if (places?.[0] === undefined) return null;
   const reader = new WireReader(message);
@@ -92,11 +93,11 @@ function readScrape(message: Uint8Array): Scrape | null {
   return { message, view, places, time };
 }
 
-/** New memory would cost more than finding the shape. */
+/** All requests share it, because an allocation costs more than the look-up. */
 const shapeBytes = new Uint8Array(SHAPE_BYTES_MAX);
 
 /** The request without its values and times. The next call overwrites it. */
-function shapeOf({ message, places }: Scrape): DataView {
+function shapeOf({ message, places }: ScrapeRequest): DataView {
   const shape = new DataView(shapeBytes.buffer, 0, message.length);
   shapeBytes.set(message);
   for (const place of places) {
@@ -106,7 +107,7 @@ function shapeOf({ message, places }: Scrape): DataView {
   return shape;
 }
 
-function addScrape({ view, places, time }: Scrape, known: readonly KnownSeries[], batch: SampleBatch): void {
+function addScrape({ view, places, time }: ScrapeRequest, known: readonly KnownSeries[], batch: SampleBatch): void {
   for (let at = 0; at < known.length; at++) {
     const value = view.getFloat64(places[at] ?? 0, true);
     batch.add(known[at] as KnownSeries, time, Number.isNaN(value) ? Number.NaN : value);

@@ -14,7 +14,7 @@ const DROPPED = -2;
 const SOME_TIME = 2 ** 40;
 /** Units of work for a line or a series. */
 const UNITS = 500;
-/** And for a line that fits. */
+/** Units for a line that fits. */
 const TAKE_UNITS = 30;
 
 const isIgnored = (text: string, from = 0, to = text.length): boolean => from === to || text.startsWith('# HELP', from);
@@ -97,7 +97,7 @@ export class PageShape {
   }
 
   /**
-   * Takes the next lines of the page. Returns false if they do not fit. It does not split them: V8 is slow with a mix of its kinds of strings.
+   * Takes the next lines of the page. Returns false if they do not fit. It does not split them, which would take twice as long.
    * @param lines each ends with a line feed.
    */
   *take(lines: string, lineSizeMax: number): Work<boolean> {
