@@ -15,6 +15,7 @@ import { OF_PROGRAMS } from '../../src/core/alerts/rules/things/programs.ts';
 import { OF_SCRIPTS } from '../../src/core/alerts/rules/things/scripts.ts';
 import { OF_SITES } from '../../src/core/alerts/rules/things/sites.ts';
 import { OF_UNITS } from '../../src/core/alerts/rules/things/units.ts';
+import { sites } from '../../src/core/base/limits/sites.ts';
 import { UPKEEP_RULES } from '../../src/core/features/upkeep/rules.ts';
 import { code, page, prose, table } from './markdown.ts';
 
@@ -38,6 +39,13 @@ function sectionOf({ name, about }: Rule): string {
   return Object.entries(SECTIONS).find(([, entries]) => name in entries)?.[0] ?? FIRST_SECTION;
 }
 
+/** These waits are not in a rule's `for`. */
+const NOTES: Readonly<Record<string, string>> = {
+  'check-slow': 'That wait begins after three slow runs and a minute',
+  'requests-refused': `The agent reports it after ${sites.refusedMs / 1000} s`,
+  'requests-slow': `The agent reports it after ${sites.slowMs / 1000} s`,
+};
+
 export const RULE_COLUMNS = ['rule', 'fires when', 'why it matters'];
 
 export function ruleRow(rule: Rule, notes: readonly (string | false | undefined)[] = []): string[] {
@@ -51,7 +59,7 @@ export function ruleRow(rule: Rule, notes: readonly (string | false | undefined)
 export function rulesPage(): string {
   const rules = [...builtInRules.values()].filter(({ name }) => !(name in SERVICE_RULES));
   const sections = Object.keys(SECTIONS).flatMap((title) => {
-    const rows = rules.filter((rule) => sectionOf(rule) === title).map((rule) => ruleRow(rule));
+    const rows = rules.filter((rule) => sectionOf(rule) === title).map((rule) => ruleRow(rule, [NOTES[rule.name]]));
     return [`## ${title}`, table(RULE_COLUMNS, rows)];
   });
   const inhibitions = Object.values(BUILT_IN_ROWS).map(({ shown }) =>
