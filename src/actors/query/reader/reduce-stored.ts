@@ -5,6 +5,7 @@ import type { ReduceRequest } from '../../../core/data/compute/request.ts';
 import { SeriesCells, SLICE_SAMPLES } from '../../../core/data/compute/series-cells.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { labelsOfHost } from '../../../core/data/model/labels.ts';
+import { isGlob, parseSelector } from '../../../core/data/model/names.ts';
 import { matchHostNames } from '../../../core/data/model/own-hosts.ts';
 import type { TimesAndValues } from '../../../core/data/series/sorted-samples.ts';
 import type { Work } from '../../../core/base/work.ts';
@@ -16,7 +17,11 @@ import type { ReadableShard } from './reader.ts';
 export function* findStoredHosts(shards: readonly ReadableShard[], request: ReduceRequest): Work<FoundHost[]> {
   const isWanted = matchHostNames(request.hosts);
   const found: FoundHost[][] = [];
+  const names = request.metrics.map((selector) => parseSelector(selector).name);
+  const isAny = names.length === 0 || names.some(isGlob);
   for (const shard of shards) {
+    // Most rules ask for metrics that only agents send, in rows.
+    if (!isAny && !names.some((name) => shard.series.index.metrics.has(name))) continue;
     const hosts = [...shard.series.hosts.keys()].filter(isWanted).map((id) => foundHost(shard, id));
     yield* addMetrics(hosts, request.metrics, request);
     found.push(hosts.filter(({ stored }) => stored.length > 0));

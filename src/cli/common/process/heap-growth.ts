@@ -64,7 +64,9 @@ export function sizeHeapByLoad(clock: Clock, isAlone: () => boolean = () => fals
     const least = clock.monotonic() - starvedAtMs < FULL_APART_MS ? PERCENT_STARVED : 0;
     const percent = isOldTight ? Math.max(least, busyPercent()) : PERCENT_IDLE;
     const size = isResting && isAlone() && isHeapSmall() ? '--optimize-for-size' : '--no-optimize-for-size';
-    const next = `--heap-growing-percent=${percent} --semi-space-growth-factor=${isYoungTight ? 2 : 1} ${size}`;
+    // Waking other threads costs more than collecting the little garbage of a resting process.
+    const threads = isResting ? '--no-parallel-scavenge' : '--parallel-scavenge';
+    const next = `--heap-growing-percent=${percent} --semi-space-growth-factor=${isYoungTight ? 2 : 1} ${size} ${threads}`;
     if (next !== flags) setFlagsFromString(next);
     flags = next;
   }
