@@ -6,6 +6,8 @@ import { limits } from '../../../src/core/base/limits.ts';
 import { finish } from '../../../src/core/base/work.ts';
 import { readRemoteWrite } from '../../../src/core/data/protocols/remote-write.ts';
 import { SampleBatch } from '../../../src/core/data/protocols/sample-batch.ts';
+import { readNumber } from '../../../src/core/data/protocols/scrape/exposition.ts';
+import { readShortNumber } from '../../../src/core/data/protocols/scrape/short-number.ts';
 import { KnownSeries } from '../../../src/core/data/protocols/scrape/known-series.ts';
 import { endSeries, type PageRules, Scrape } from '../../../src/core/data/protocols/scrape/scrape.ts';
 import { SeriesBlocks } from '../../../src/core/data/protocols/series-blocks.ts';
@@ -155,6 +157,26 @@ test('pages that change give the same samples and stale markers with shapes as w
   // With this seed, a page has `scrape_duration_seconds` twice, with a shape in between.
   fc.assert(property, { numRuns: 100, examples: [[421632926]] });
   assert.ok(uses.agent > 700 && uses.broker > 400, JSON.stringify(uses));
+});
+
+test('the quick reading of a value agrees with the plain one to the last bit', () => {
+  const digits = fc.stringMatching(/^[0-9]{1,10}$/);
+  const text = fc.oneof(
+    fc
+      .tuple(digits, digits, fc.stringMatching(/^(e[+-][0-2]?[0-9])?$/))
+      .map(([a, b, exponent]) => `${a}.${b}${exponent}`),
+    fc.stringMatching(/^[0-9][0-9.eE+-]{0,5}$/),
+    fc.constantFrom('9007199254740991', '9007199254740993e-01', '1e+22', '3e+23', '1e+', '1.2.3'),
+  );
+  let quickly = 0;
+  const property = fc.property(text, (value) => {
+    const read = readShortNumber(`1 ${value}7`, 2, 2 + value.length);
+    if (read === null) return;
+    assert.equal(read, readNumber(value));
+    quickly++;
+  });
+  fc.assert(property, { numRuns: 10_000 });
+  assert.ok(quickly > 3_000, String(quickly));
 });
 
 const pageOf = (count: number, value: number, first = 0): Turn => ({

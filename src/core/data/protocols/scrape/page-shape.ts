@@ -6,6 +6,7 @@ import { TIME_AT, TIME_END, valuePlaces } from '../request-shape.ts';
 import { ScrapeEncoder } from './encode-scrape.ts';
 import { readNumber } from './exposition.ts';
 import type { KnownSeries, Series } from './known-series.ts';
+import { readShortNumber } from './short-number.ts';
 
 /** The places of lines whose value goes nowhere. */
 const COMMENT = -1;
@@ -124,7 +125,7 @@ export class PageShape {
     this.#line++;
     if (lines.slice(from, valueFrom) !== head) return false;
     if (place === COMMENT) return valueFrom === to;
-    const value = readNumber(lines.slice(valueFrom, to));
+    const value = readShortNumber(lines, valueFrom, to) ?? readNumber(lines.slice(valueFrom, to));
     if (value !== null && place !== DROPPED) this.#put(place, value);
     return value !== null;
   }
