@@ -4,13 +4,13 @@ import { FOLLOW_MARK } from '../../../src/core/data/cluster/follow-mark.ts';
 import { client, messageOf, request } from '../parts/api.ts';
 import { timeOfDay } from '../parts/format.ts';
 import { Problem } from '../parts/problem.tsx';
-import { type Host, hostName } from '../store/host.ts';
+import { type Host, hasAgent, hostName } from '../store/host.ts';
 import { followBatch } from './follow.ts';
 import type { Line, Seen, Sequence } from './sequence.ts';
 import './follow.css';
 
 export function FollowBatch(props: { hosts: readonly Host[] }) {
-  const hosts = createMemo(() => props.hosts.filter(({ kind }) => kind === 'host'));
+  const hosts = createMemo(() => props.hosts.filter(hasAgent));
   const [chosen, setChosen] = createSignal<string>();
   const host = createMemo(
     () => chosen() ?? (hosts().find(({ state }) => state === 'online') ?? hosts()[0])?.hostId ?? '',

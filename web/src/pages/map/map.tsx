@@ -6,7 +6,7 @@ import { FollowBatch } from '../../follow/follow-batch.tsx';
 import { query } from '../../frame/address.ts';
 import { shortDuration } from '../../parts/format.ts';
 import { Problem } from '../../parts/problem.tsx';
-import type { Host } from '../../store/host.ts';
+import { type Host, hasAgent } from '../../store/host.ts';
 import { Diagram } from './diagram.tsx';
 import './map.css';
 import { Meanwhile, watchHost } from './meanwhile.tsx';
@@ -53,10 +53,9 @@ export function SystemMap() {
   const system = createSystem();
   const replay = createReplay(system);
   const chosen = () => system.parts().get(query('part') ?? '');
-  /** The first host that is seen online. Without a majority it may not be listed, but the page keeps it. */
+  /** The first host with an agent that is seen online. Without a majority it may not be listed, but the page keeps it. */
   const watched = createMemo(
-    (before: Host | undefined) =>
-      before ?? system.hosts().find(({ kind, state }) => kind === 'host' && state === 'online'),
+    (before: Host | undefined) => before ?? system.hosts().find((host) => hasAgent(host) && host.state === 'online'),
   );
   const rows = watchHost(() => watched()?.hostId);
   function sentence(): string {
