@@ -210,9 +210,10 @@ test('target-down names the job; a machine that is down sends one message', asyn
   app.page['up'] = 0;
   assert.equal(await news(EVERY_MS), []);
   node.page['up'] = 0;
-  assert.equal(await news(2 * MINUTE), ['all: nas is offline', 'ops: nas is offline']);
+  const text = 'nas is offline, or its exporters are down: all its scrapes fail';
+  assert.equal(await news(2 * MINUTE), [`all: ${text}`, `ops: ${text}`]);
   app.page['up'] = node.page['up'] = 1;
-  assert.equal(await news(), ['all: over: nas is offline', 'ops: over: nas is offline']);
+  assert.equal(await news(), [`all: over: ${text}`, `ops: over: ${text}`]);
 });
 
 test("a user's up == 0 is sent in place of the built-in alerts, to the receivers that get it", async () => {
@@ -299,7 +300,7 @@ test('when one of two senders of a job dies, one alert names it, and it hides no
   assert.equal(await news(7 * MINUTE), ['ops: No samples arrive from the scrape jobs api, node (prometheus=eu)']);
   assert.equal(messages[0]?.alerts[0]?.labels, { job: 'api,node', prometheus: 'eu' });
   other.page['up'] = 0;
-  assert.equal(await news(), ['ops: n3 is offline']);
+  assert.equal(await news(), ['ops: n3 is offline, or its exporters are down: all its scrapes fail']);
   for (const target of lost) targets.add(target);
   assert.match((await news()).join('|'), /^ops: over: No samples arrive from the scrape job[^|]*$/);
 });

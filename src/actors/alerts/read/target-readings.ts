@@ -139,15 +139,20 @@ export function createTargetReadings(ports: TargetReadingsPorts, list: HostList)
     const isWanted = (host: HostAnswer) => !(isForMachines && host.kind === 'target') && isSelected(host);
     // A host that release 0.1.0 named differently goes on under its new id.
     const renamed = new Set<string>([...hosts.keys()].filter((id) => id.includes('~')).map(formerHostId));
-    const [values, labels] = [new Map<string, number>(), new Map<string, Labels>()];
+    const values = new Map<string, number>();
+    const labels = new Map<string, Labels>();
+    const reasons = new Map<string, string>();
     for (const host of hosts.values()) {
       if (!host.current || host.state === 'unseen' || !isWanted(host)) continue;
       const isOffline = host.state === 'offline' && !renamed.has(host.hostId);
       if (isOffline && ((isForMachines && awaitsJob(host)) || awaitsSecondReport(host, ports.clock.now()))) continue;
       values.set(host.hostId, Number(isOffline));
       if (!isOffline || hasAgent(host)) continue;
-      // These tell stand-ins.ts which jobs the alert is about.
       const failing = host.jobs.filter(isReporting);
+      // A failed scrape does not show that the machine is down.
+      if (failing.some(({ isDown }) => isDown))
+        reasons.set(host.hostId, failing.find(({ error }) => error !== '')?.error ?? 'all its scrapes fail');
+      // These tell stand-ins.ts which jobs the alert is about.
       const own = failing.length > 0 ? joinLabels(failing.map((job) => job.labels)) : labelsOfHost(host);
       const sent = (failing.length > 0 ? failing : host.jobs).map(sentJobName);
       labels.set(host.hostId, { ...own, [SENT_JOBS]: sent.join(SEPARATOR) });
@@ -160,7 +165,7 @@ export function createTargetReadings(ports: TargetReadingsPorts, list: HostList)
       const host = hosts.get(subject);
       return host === undefined ? deleted.has(subject) : !isWanted(host);
     };
-    return { values, labels, isGone };
+    return reasons.size === 0 ? { values, labels, isGone } : { values, labels, reasons, isGone };
   }
 
   async function down(rule: Rule, alerted: ReadonlySet<string>): Promise<Reading> {

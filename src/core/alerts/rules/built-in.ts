@@ -73,8 +73,9 @@ const RULES: Entries = {
     ...isTrue(MACHINE_OFFLINE_METRIC),
     words: 'A host has missed three heartbeats, or its exporters fail',
     message: '{host} is offline',
+    messageWithReason: '{host} is offline, or its exporters are down: {reason}',
     resolved: '{host} is online again',
-    why: 'Its agent or its exporters have fallen silent. The host or its network may be down.',
+    why: 'Its agent or its exporters have fallen silent. The host or its network may be down. The page Targets has the errors of scrapes.',
   },
   'target-down': {
     severity: 'critical',
