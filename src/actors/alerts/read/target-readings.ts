@@ -60,6 +60,21 @@ const awaitsSecondReport = (host: HostAnswer, now: Millis): boolean =>
       (host.lastSeen ?? 0) - host.firstSeen < FIRST_REPORT_MS,
   );
 
+/**
+ * Describes an offline host without an agent. The labels tell stand-ins.ts which jobs the alert is about. Failed scrapes give a reason,
+ * because they do not show that the machine is down.
+ */
+function describeExporters(host: HostAnswer): { readonly labels: Labels; readonly reason: string } {
+  const failing = host.jobs.filter(isReporting);
+  const own = failing.length > 0 ? joinLabels(failing.map((job) => job.labels)) : labelsOfHost(host);
+  const sent = (failing.length > 0 ? failing : host.jobs).map(sentJobName);
+  const error = failing.find((job) => job.error !== '')?.error ?? 'all its scrapes fail';
+  return {
+    labels: { ...own, [SENT_JOBS]: sent.join(SEPARATOR) },
+    reason: failing.some(({ isDown }) => isDown) ? error : '',
+  };
+}
+
 /** A target also leaves the list because it has been silent for long. That is a recovery only if its job goes on without it. */
 async function goneTargets(
   ports: TargetReadingsPorts,
@@ -148,14 +163,9 @@ export function createTargetReadings(ports: TargetReadingsPorts, list: HostList)
       if (isOffline && ((isForMachines && awaitsJob(host)) || awaitsSecondReport(host, ports.clock.now()))) continue;
       values.set(host.hostId, Number(isOffline));
       if (!isOffline || hasAgent(host)) continue;
-      const failing = host.jobs.filter(isReporting);
-      // A failed scrape does not show that the machine is down.
-      if (failing.some(({ isDown }) => isDown))
-        reasons.set(host.hostId, failing.find(({ error }) => error !== '')?.error ?? 'all its scrapes fail');
-      // These tell stand-ins.ts which jobs the alert is about.
-      const own = failing.length > 0 ? joinLabels(failing.map((job) => job.labels)) : labelsOfHost(host);
-      const sent = (failing.length > 0 ? failing : host.jobs).map(sentJobName);
-      labels.set(host.hostId, { ...own, [SENT_JOBS]: sent.join(SEPARATOR) });
+      const exporters = describeExporters(host);
+      labels.set(host.hostId, exporters.labels);
+      if (exporters.reason !== '') reasons.set(host.hostId, exporters.reason);
     }
     const unlisted = [...alerted].filter((id) => !hosts.has(id));
     // A target also leaves the list because it has been silent for long. That is no recovery.
