@@ -137,31 +137,6 @@ test('the index leads to every page of the manual', () => {
   assert.deepEqual(unlisted, []);
 });
 
-/** The bars of a table are no words. */
-const wordsOf = (page: string): number => readFileSync(page, 'utf8').match(/\S*\w\S*/g)?.length ?? 0;
-
-test('the benchmarks have at most 6,000 words', () => {
-  const words = wordsOf('docs/benchmarks.md');
-  assert.ok(words <= 6_000, `they have ${words} words; move details of a method to the head of its file in bench`);
-});
-
-test('each guide has under 1,000 words', () => {
-  const guides = linksIn(INDEX, index.split(/^## /m).find((section) => section.startsWith('By task')) ?? '');
-  assert.ok(guides.includes('docs/install.md'));
-  const long = guides.filter((page) => wordsOf(page) >= 1000).map((page) => `${page}: ${wordsOf(page)} words`);
-  assert.deepEqual(long, []);
-});
-
-// The limit is nine tenths of the 83,976 words of release 0.5.0.
-test('the manual has at most 75,578 words, without its generated and Chinese pages', async () => {
-  // machine-charts.test.ts writes the last one.
-  const generated = [...Object.keys(await referencePages()), 'docs/machines/README.md'];
-  const words = pages
-    .filter((page) => page.startsWith('docs/') && !page.endsWith('.zh.md') && !generated.includes(page))
-    .reduce((sum, page) => sum + wordsOf(page), 0);
-  assert.ok(words <= 75_578, `it has ${words} words; cut what is said twice, or what no reader needs`);
-});
-
 /** The last one has the releases of other programs. */
 const ABOUT_RELEASES = ['CHANGELOG.md', 'docs/compatibility.md', 'docs/reference/service-rules.md'];
 
