@@ -19,7 +19,8 @@ const ACTORS = [
 export const ORDERS = {
   'src/actors': ACTORS.map((folder) => [folder]),
   // The state of the control group holds the alerts, and rules are its documents. So the two share a step.
-  'src/core': [['base'], ['data'], ['host'], ['features', 'alerts']],
+  // Their decoders call the migrations, which need their types.
+  'src/core': [['base'], ['data'], ['host'], ['features', 'alerts', 'migrations']],
 };
 
 /** The limits hold in these folders, and below them. */

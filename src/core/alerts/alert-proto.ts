@@ -2,6 +2,7 @@
 import type { vedette } from '../data/proto/proto.ts';
 import { changeFromProto } from '../features/explain/change.ts';
 import { waitedFromProto } from '../host/waits/waited.ts';
+import { migrateAlert } from '../migrations/alerts.ts';
 import type { Acknowledgement, AgreedAlert, AlertState, Delivery, Explanation, Hold, Ties } from './recorded-alert.ts';
 import { DEFAULT_SEVERITY } from './rules/rule.ts';
 
@@ -69,16 +70,12 @@ const acknowledgementFromProto = ({
   ...(note && { note, noteBy: noteBy ?? '' }),
 });
 
-/** Release 0.1.0 recorded only the subject. These of its rules are about brokers and receivers. */
-const ABOUT_OTHERS = ['broker-down', 'broker-clock-in-doubt', 'receiver-failing'];
-const formerHost = ({ rule, subject }: vedette.v1.IAlert): string =>
-  !subject || subject === 'cluster' || subject.includes('=') || ABOUT_OTHERS.includes(rule ?? '') ? '' : subject;
-
-export function alertFromProto(saved: vedette.v1.IAlert): AgreedAlert {
+export function alertFromProto(stored: vedette.v1.IAlert): AgreedAlert {
+  const saved = migrateAlert(stored);
   return {
     rule: saved.rule ?? '',
     subject: saved.subject ?? '',
-    host: saved.severity ? (saved.host ?? '') : formerHost(saved),
+    host: saved.host ?? '',
     severity: saved.severity || DEFAULT_SEVERITY,
     ...(saved.firedSeverity ? { firedSeverity: saved.firedSeverity } : {}),
     annotations: saved.annotations ?? {},

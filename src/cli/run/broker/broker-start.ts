@@ -7,6 +7,7 @@ import { createMonitorClients } from '../../../actors/transports/grpc/grpc-clien
 import { adminDefinition } from '../../../actors/transports/grpc/grpc-definitions.ts';
 import type { MemberAddress, NewBroker } from '../../../actors/base/api/admin-service.ts';
 import type { Identity, StartMode } from '../../../actors/base/stores/identity.ts';
+import { storedBrokerId } from '../../../actors/broker/migrations/numeric-ids.ts';
 import { failedPrecondition, invalidArgument } from '../../../core/base/errors.ts';
 import { type BrokerId, type ClusterId, parseBrokerId } from '../../../core/base/ids.ts';
 import { parseAddresses, parseCount, parsePeers, parsePowerOfTwo } from '../../../core/base/text/units.ts';
@@ -25,14 +26,8 @@ export interface KnownDirectory {
 /** The timeout for addresses that do not answer at all. */
 const SAME_CLUSTER_TIMEOUT_MS = 2_000;
 
-/** Release 0.1.0 read an unquoted `01` in a configuration file as a number, and stored the id `1`. That file must still start its broker. */
-function asStored(id: string, stored: readonly string[]): string {
-  const number = String(Number(id));
-  return number !== 'NaN' && !stored.includes(id) && stored.includes(number) ? number : id;
-}
-
 export const brokerIdOf = (values: Values, identity: Identity | null): BrokerId =>
-  asStored(parseBrokerId(values.text('id'), 'id'), identity === null ? [] : [identity.broker]) as BrokerId;
+  storedBrokerId(parseBrokerId(values.text('id'), 'id'), identity === null ? [] : [identity.broker]) as BrokerId;
 
 /**
  * Checks the flags at once. The returned function may send a request to the running cluster.
@@ -71,7 +66,7 @@ export function chooseStartMode(
 
 function foundingMode(values: Values, { id, grpc }: NewBroker, peers: string, founders: readonly string[]): StartMode {
   const written = Object.entries(parsePeers(peers, 'peers'));
-  const members = Object.fromEntries(written.map(([peer, address]) => [asStored(peer, founders), address]));
+  const members = Object.fromEntries(written.map(([peer, address]) => [storedBrokerId(peer, founders), address]));
   if (members[id] === undefined)
     throw invalidArgument('peers', `--peers must include ${id}; it has only ${Object.keys(members).join(', ')}`);
   if (members[id] !== grpc)

@@ -1,7 +1,7 @@
 // What the agent keeps of the failures in logs. It has no text of a log.
 import type { Millis } from '../../../../core/base/ids.ts';
 import type { Kind } from '../../../../core/host/log-failures/spells.ts';
-import { knownSurge, NEW_SURGE, type Surge } from '../../../../core/host/log-failures/surge.ts';
+import { NEW_SURGE } from '../../../../core/host/log-failures/surge.ts';
 import { ANY_BOOT, type CounterFile, restored } from '../host/counter-file.ts';
 
 export interface KindState {
@@ -43,14 +43,4 @@ export function saveKinds(file: CounterFile, state: KindState, series: unknown):
   const plain = { watchedMs: state.watchedMs, kinds: [...state.kinds], containers: [...state.containers], series };
   const withoutText = (field: string, value: unknown) => (field === 'seen' ? undefined : value);
   file.save(ANY_BOOT, JSON.stringify(plain, withoutText));
-}
-
-/** Releases 0.4.0 and 0.5.0 kept the usual errors of each unit. Its kinds begin with those. */
-export function restoreUnitErrors(file: CounterFile | undefined): ReadonlyMap<string, Surge> {
-  try {
-    const saved = JSON.parse(file?.load('errors 1') ?? '') as Record<string, [usual: number, isOn: boolean]>;
-    return new Map(Object.entries(saved).map(([unit, [usual, isOn]]) => [unit, knownSurge(Number(usual) || 0, isOn)]));
-  } catch {
-    return new Map();
-  }
 }

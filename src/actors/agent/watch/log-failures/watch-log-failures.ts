@@ -24,7 +24,8 @@ import type { CounterFile } from '../host/counter-file.ts';
 import { type Figure, notableSeries } from '../notable-series.ts';
 import type { FailingThing, Watcher } from '../watcher.ts';
 import type { Programs } from './programs.ts';
-import { restoreKinds, restoreUnitErrors, saveKinds } from './saved-kinds.ts';
+import { restoreUnitErrors } from '../../migrations/unit-errors.ts';
+import { restoreKinds, saveKinds } from './saved-kinds.ts';
 import { createUnitErrors } from './unit-errors.ts';
 
 export interface LogFailurePorts {
