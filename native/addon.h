@@ -5,6 +5,7 @@
 
 void AddFunction(napi_env env, napi_value exports, const char* name, napi_callback call);
 
+void AddBlockBytes(napi_env env, napi_value exports);
 void AddClock(napi_env env, napi_value exports);
 void AddCrc32c(napi_env env, napi_value exports);
 void AddAccept(napi_env env, napi_value exports);

@@ -1,10 +1,11 @@
 // Collects what Node.js knows about this host, on systems other than Linux. A figure that the system does not count has no series.
-import { realpath, stat, statfs } from 'node:fs/promises';
+import { realpath, stat } from 'node:fs/promises';
 import { cpus, type CpuInfo, loadavg, totalmem, uptime } from 'node:os';
 import { dirname } from 'node:path';
 import { limits } from '../../core/base/limits.ts';
 import type { CpuMode, CpuTimes } from '../../core/data/linux/linux-proc.ts';
 import { createProblemLog } from '../../streams/problem-log.ts';
+import { diskSize } from '../base/stores/disk/disk-size.ts';
 import { platform } from '../base/stores/platform.ts';
 import type { Collector } from './collector.ts';
 import { addCores, addCpu, addFilesystem, addLoad, addUsedMemory, type CpuReadings } from './host-readings.ts';
@@ -45,14 +46,14 @@ async function topOfVolume(path: string): Promise<string> {
 }
 
 async function readVolume(directory: string): Promise<FilesystemUsage> {
-  const { bsize, blocks, bfree, bavail } = await statfs(directory);
+  const { totalBytes, freeBytes, availableBytes } = await diskSize(directory);
   // windows_exporter also calls a drive `C:`.
   const mountpoint = (await topOfVolume(await realpath(directory))).replace(/\\$/, '');
   return {
     mount: { device: mountpoint, mountpoint, type: 'unknown' },
-    usedBytes: (blocks - bfree) * bsize,
-    freeBytes: bavail * bsize,
-    reservedBytes: (bfree - bavail) * bsize,
+    usedBytes: totalBytes - freeBytes,
+    freeBytes: availableBytes,
+    reservedBytes: freeBytes - availableBytes,
   };
 }
 

@@ -1,17 +1,8 @@
 // The part of `vedette doctor` that checks only this host.
 import { spawnSync } from 'node:child_process';
-import {
-  closeSync,
-  existsSync,
-  fsyncSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statfsSync,
-  writeSync,
-} from 'node:fs';
+import { closeSync, existsSync, fsyncSync, openSync, readdirSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
+import { diskSizeSync } from '../../actors/base/stores/disk/disk-size.ts';
 import { readPemFile } from '../../actors/base/stores/user-file.ts';
 import { expiryText, parseCertificate, renewalAdvice } from '../../actors/transports/certificates.ts';
 import { isSystemdRunning } from '../../actors/transports/host/systemd.ts';
@@ -40,8 +31,7 @@ export function checkService(role: Role): Finding {
 export function checkDisk(directory: string): Finding[] {
   const about = 'disk';
   if (!existsSync(directory)) return [{ about, state: 'bad', text: `${directory} does not exist` }];
-  const { bavail, bsize } = statfsSync(directory);
-  const free = bavail * bsize;
+  const free = diskSizeSync(directory).availableBytes;
   const isEnough = free > GIBIBYTE;
   const space: Finding = {
     about,

@@ -1,7 +1,8 @@
 // systems: linux
 // The collector on the kinds of hosts that people have: stacked devices, ZFS, containers, odd mounts, and parts that hang or fail.
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, statfsSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { diskSizeSync } from '../../../src/actors/base/stores/disk/disk-size.ts';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -543,11 +544,9 @@ for (const create of [createShellReads, createThreadReads])
     ]).then((all) => (answers = all));
     await until('they have answered', () => answers.length > 0);
     const [both = [], ...others] = answers;
-    const { blocks } = statfsSync(directory);
-    assert.equal(
-      [both.map((word) => Number(word.split(',')[1])), ...others],
-      [[blocks, blocks], ['missing'], ['42'], ['missing', '42']],
-    );
+    const { totalBytes } = diskSizeSync(directory);
+    const bytesIn = (word: string) => Number(word.split(',')[0]) * Number(word.split(',')[1]);
+    assert.equal([both.map(bytesIn), ...others], [[totalBytes, totalBytes], ['missing'], ['42'], ['missing', '42']]);
   });
 
 test('a server in trouble shows it', async () => {

@@ -70,6 +70,7 @@ interface Addon {
   /** Missing on systems other than Linux. */
   writeDurably?: NativeWriteDurably;
   readCached?: (descriptor: number, into: Uint8Array, position: number) => boolean;
+  blockBytes?: (path: Uint8Array, done?: (bytes: number) => void) => number | undefined;
   accept?: (descriptor: number) => number;
   listSockets?: NativeListSockets;
   listenerLines?: () => string | undefined;
@@ -133,6 +134,9 @@ export const nativeUnpack: Unpack | null = addon?.unpack ?? null;
 
 /** Null without the addon, and on systems other than Linux. Then node-disk.ts writes and syncs in two calls. */
 export const nativeWriteDurably: NativeWriteDurably | null = addon?.writeDurably ?? null;
+
+/** See native/block_bytes.cc. Null without the addon, and on systems other than Linux. */
+export const nativeBlockBytes: Required<Addon>['blockBytes'] | null = addon?.blockBytes ?? null;
 
 /** See native/read_cached.cc. Null without the addon; every read then goes through the thread pool. */
 export const nativeReadCached: Required<Addon>['readCached'] | null = addon?.readCached ?? null;

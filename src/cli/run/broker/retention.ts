@@ -1,5 +1,6 @@
-import { existsSync, statfsSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { diskSizeSync } from '../../../actors/base/stores/disk/disk-size.ts';
 import type { Retention } from '../../../core/data/history/retention.ts';
 import { invalidArgument } from '../../../core/base/errors.ts';
 import { HOUR_MS, parseDuration, parseSize } from '../../../core/base/text/units.ts';
@@ -51,6 +52,5 @@ function bytesOf(text: string, directory: string): number {
 /** The size of the file system that has the path, or will have it. */
 function diskSize(path: string): number {
   if (!existsSync(path)) return diskSize(dirname(path));
-  const { blocks, bsize } = statfsSync(path);
-  return blocks * bsize;
+  return diskSizeSync(path).totalBytes;
 }

@@ -7,9 +7,10 @@
 // input, and kills its jobs.
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { readFile, statfs } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
+import { diskSize } from './disk-size.ts';
 
 /**
  * Gives a word for each path, or fewer if some of them failed. A single path that fails gives `DENIED`, `MISSING` or no word. Rejects if the
@@ -124,8 +125,8 @@ export function createThreadReads(): IsolatedReads {
   const wordIn = async (path: Buffer) => (await readFile(path, 'utf8').catch(() => '')).trim();
   return {
     sizes: by(async (path) => {
-      const { bsize, blocks, bfree, bavail, files, ffree } = await statfs(path);
-      return [bsize, blocks, bfree, bavail, files, ffree].join();
+      const { totalBytes, freeBytes, availableBytes, inodes, freeInodes } = await diskSize(path);
+      return [1, totalBytes, freeBytes, availableBytes, inodes, freeInodes].join();
     }),
     numbers: by(async (path) => /^-?\d+$/.exec(await wordIn(path))?.[0] ?? ''),
     words: by(async (path) => /^[a-z0-9-]+$/.exec(await wordIn(path))?.[0] ?? MISSING),

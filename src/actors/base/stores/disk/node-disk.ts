@@ -6,6 +6,7 @@ import { getSystemErrorMap } from 'node:util';
 import { describeFileError, systemCode, VedetteError } from '../../../../core/base/errors.ts';
 import { type NativeWriteDurably, nativeReadCached, nativeWriteDurably } from '../native-functions.ts';
 import { type Disk, type DiskFile, writeThenSync } from './disk.ts';
+import { diskSizeSync } from './disk-size.ts';
 import { takeLock } from './node-lock.ts';
 import { platform } from '../platform.ts';
 
@@ -66,10 +67,7 @@ export function createNodeDisk(native: NativeWriteDurably | null = nativeWriteDu
       withAdvice(dirname(path), () => makeWithParents(dirname(path)));
       return takeLock(path);
     },
-    free(path) {
-      const { bavail, bsize } = withAdvice(path, () => fs.statfsSync(path));
-      return bavail * bsize;
-    },
+    free: (path) => withAdvice(path, () => diskSizeSync(path)).availableBytes,
   };
 }
 

@@ -1,5 +1,5 @@
 // The queries of one reading of MySQL or MariaDB. None reads a table of the application, or the text of a statement.
-import { statfs } from 'node:fs/promises';
+import { diskSize } from '../../../../base/stores/disk/disk-size.ts';
 import { limits } from '../../../../../core/base/limits.ts';
 import { type Row, ServerError } from '../../../../../core/host/services/mysql-packets.ts';
 import { addChannels, addFigures, figuresOf, VARIABLES } from '../../../../../core/host/services/mysql-page.ts';
@@ -44,9 +44,9 @@ const createDiskCall = (): { pending?: Promise<number> | undefined } => ({});
 async function freeBytesOf(access: Access, directory: string | null | undefined): Promise<number> {
   const call = access.kept(createDiskCall);
   if (!directory || access.found.owner === undefined) return Number.NaN;
-  return (call.pending ??= statfs(directory)
+  return (call.pending ??= diskSize(directory)
     .then(
-      ({ bavail, bsize, blocks }) => (blocks > 0 ? bavail * bsize : Number.NaN),
+      ({ availableBytes, totalBytes }) => (totalBytes > 0 ? availableBytes : Number.NaN),
       () => Number.NaN,
     )
     .finally(() => (call.pending = undefined)));
