@@ -27,11 +27,9 @@ define:
 
 rules:
   down:
-    since: release-0.5
     why: It has stopped, hangs, or has no free worker. Look at its error log. If that names MaxRequestWorkers, look for a slow application or slow clients.
 
   workers-full:
-    since: release-0.5
     like: nearly-full
     promql: ${USED}
     words: Apache uses more than {share} of its workers

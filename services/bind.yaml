@@ -25,11 +25,9 @@ define:
 
 rules:
   down:
-    since: release-0.5
     why: It has stopped, or hangs, so it resolves no names. Look at its log, and check its configuration with `named-checkconf -z`.
 
   queries-fail:
-    since: release-0.5
     like: refuses
     # One client that keeps asking for a broken domain can cause many failures. So nearly all queries must fail, in four scrapes.
     promql: >-

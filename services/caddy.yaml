@@ -31,11 +31,9 @@ define:
 
 rules:
   down:
-    since: release-0.5
     why: It has stopped, or hangs. Look at its log, and check its configuration with `caddy validate`.
 
   upstream-down:
-    since: release-0.5
     like: refuses
     # No label says which site an upstream belongs to. So health checks prove an outage only if all of them fail.
     promql: >-
@@ -65,7 +63,6 @@ rules:
         caddy_http_requests_total{handler="file_server",server="srv0"}: 90+15x8
 
   upstream-unhealthy:
-    since: release-0.5
     promql: caddy_reverse_proxy_upstreams_healthy == 0
     for: 3m
     about: upstream
@@ -80,7 +77,6 @@ rules:
       caddy_reverse_proxy_upstreams_healthy{upstream="127.0.0.1:3002"}: 1x6 0x6 1
 
   reload-failed:
-    since: release-0.5
     promql: caddy_config_last_reload_successful == 0
     for: 3m
     means: behind
@@ -92,7 +88,6 @@ rules:
     quiet: { caddy_config_last_reload_successful: 1 0x6 1 }
 
   files-full:
-    since: release-0.5
     like: nearly-full
     # Many programs have the first two metrics.
     promql: process_open_fds / (process_max_fds > 0) and on (instance, job, port) caddy_admin_http_requests_total

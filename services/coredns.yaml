@@ -20,11 +20,9 @@ metrics:
 
 rules:
   down:
-    since: release-0.5
     why: It has stopped, or hangs, so it resolves no names. Look at its log. A wrong Corefile or a forwarding loop ends it at the start.
 
   upstreams-down:
-    since: release-0.5
     like: refuses
     # CoreDNS 1.8 counts these failures as NOERROR, so the codes of its answers do not show them. Four scrapes must see new ones.
     promql: rate(coredns_forward_healthcheck_broken_total[150s]) > 0 and changes(coredns_forward_healthcheck_broken_total[6m]) > 3

@@ -23,7 +23,6 @@ gauges: ["elasticsearch_thread_pool_(active|largest|queue|threads)_count"]
 
 rules:
   down:
-    since: release-0.5
     # Only the agent has the first metric. The exporter has the last one before its version 1.7.
     promql: >-
       elasticsearch_up or (max without (collector) (elasticsearch_scrape_success{collector="cluster-info"})
@@ -36,7 +35,6 @@ rules:
       - { elasticsearch_node_stats_up: 1 0 }
     quiet: { elasticsearch_up: 1 0x3 1 }
   cluster-red:
-    since: release-0.5
     like: refuses
     promql: elasticsearch_cluster_health_status{color="red"} == 1
     for: 2m

@@ -23,10 +23,8 @@ define:
   REFUSED: grpc_server_handled_total{grpc_service=~"etcdserverpb.(KV|Lease)", grpc_method!="Range", grpc_code=~"ResourceExhausted|DataLoss"}
 
 rules:
-  down: { since: release-0.5 }
-  turns-clients-away: { since: release-0.5, tried: false }
+  turns-clients-away: { tried: false }
   no-leader:
-    since: release-0.5
     like: refuses
     promql: etcd_server_has_leader == 0
     holdsBack: [writes-hang, member-late, disk-slow]
@@ -37,7 +35,6 @@ rules:
     # An election.
     quiet: { etcd_server_has_leader: 1 0 1 }
   refuses-writes:
-    since: release-0.5
     like: refuses
     # It refuses the write that would pass the quota, so the file may stay a little smaller. Its alarm outlasts a defragmentation, and then
     # only the errors show it. One burst of errors shows in at most two scrapes.
@@ -58,7 +55,6 @@ rules:
       etcd_server_quota_backend_bytes: -1
       'grpc_server_handled_total{grpc_service="etcdserverpb.KV",grpc_method="Put",grpc_code="ResourceExhausted"}': 0x5 1x5
   database-full:
-    since: release-0.5
     like: nearly-full
     promql: ${USED}
     words: etcd uses more than {share} of its quota
@@ -67,7 +63,6 @@ rules:
     fires: { etcd_mvcc_db_total_size_in_bytes: 19e8, etcd_server_quota_backend_bytes: 2147483648 }
     quiet: { etcd_mvcc_db_total_size_in_bytes: 19e8, etcd_server_quota_backend_bytes: -1 }
   writes-hang:
-    since: release-0.5
     tried: false
     promql: etcd_server_proposals_pending > 0 and idelta(etcd_server_proposals_applied_total[3m]) == 0 and etcd_server_has_leader == 1
     for: 75s
@@ -83,7 +78,6 @@ rules:
       - { etcd_server_proposals_pending: 12, etcd_server_proposals_applied_total: 0+900x10, etcd_server_has_leader: 1 }
       - { etcd_server_proposals_pending: 0, etcd_server_proposals_applied_total: 500, etcd_server_has_leader: 1 }
   member-late:
-    since: release-0.5
     tried: false
     promql: etcd_server_proposals_committed_total - etcd_server_proposals_applied_total
     threshold: 1000
@@ -98,7 +92,6 @@ rules:
     # It catches up after a restart.
     quiet: { etcd_server_proposals_committed_total: 9000, etcd_server_proposals_applied_total: 0+3000x3 }
   disk-slow:
-    since: release-0.5
     tried: false
     promql: rate(etcd_disk_wal_fsync_duration_seconds_sum[3m]) / (rate(etcd_disk_wal_fsync_duration_seconds_count[3m]) > 0)
     unit: s

@@ -43,11 +43,9 @@ define:
 
 rules:
   down:
-    since: release-0.5
     why: It has stopped, hangs, or is at its global maxconn. Look at its log, and check its configuration with `haproxy -c`.
 
   backend-down:
-    since: release-0.5
     like: refuses
     # Servers without a check always count as up, so the second half looks at the clients. A burst of errors shows in at most two scrapes.
     promql: >-
@@ -85,7 +83,6 @@ rules:
         haproxy_server_status{proxy="blue",server="app1",state="MAINT"}: 1
 
   server-down:
-    since: release-0.5
     # Some servers fail their check by design, and get no clients: the standbys in a backend that looks for the primary.
     promql: (${SERVER_DOWN}) and ignoring (state) haproxy_server_sessions_total > 0
     for: 3m
@@ -108,7 +105,6 @@ rules:
       haproxy_server_sessions_total{proxy="primary",server="db2"}: 0
 
   refuses-connections:
-    since: release-0.5
     like: refuses
     # A frontend without a limit has that of the process, so both would tell the same.
     promql: ${FRONTEND_USED} > 0.9 or ignoring (proxy) ${PROCESS_USED}
@@ -132,7 +128,6 @@ rules:
       haproxy_frontend_limit_sessions{proxy="web"}: 2000
 
   connections-full:
-    since: release-0.5
     like: nearly-full
     promql: max without (proxy, frontend) (${FRONTEND_USED} or ${PROCESS_USED})
     words: HAProxy or one of its frontends uses more than {share} of maxconn
@@ -148,7 +143,6 @@ rules:
       haproxy_frontend_limit_sessions{proxy="web"}: 0
 
   requests-wait:
-    since: release-0.5
     promql: haproxy_backend_current_queue > 0
     for: 3m
     means: behind

@@ -25,14 +25,11 @@ metrics:
 
 rules:
   down:
-    since: release-0.5
     why: It has stopped or hangs, or it has no connection left for its exporter.
   turns-clients-away:
-    since: release-0.5
     holdsBack: [refuses-connections, connections-full]
     why: New clients get an error. `ss -tnp` shows who holds the connections. Raise the limit with -c.
   refuses-connections:
-    since: release-0.5
     tried: false
     like: refuses
     # One burst shows in at most two scrapes.
@@ -44,7 +41,6 @@ rules:
     fires: { memcached_connections_rejected_total: 0+20x8 }
     quiet: { memcached_connections_rejected_total: 0 0 300 450x6 }
   connections-full:
-    since: release-0.5
     tried: false
     like: nearly-full
     promql: memcached_current_connections / (memcached_max_connections > 0)
@@ -55,7 +51,6 @@ rules:
     # Old and new workers overlap during a deployment.
     quiet: { memcached_current_connections: 460 920x4 460, memcached_max_connections: 1024 }
   refuses-writes:
-    since: release-0.5
     tried: false
     like: refuses
     promql: >-
@@ -70,7 +65,6 @@ rules:
       'memcached_slab_items_outofmemory_total{slab="12"}': 0 0 40
       memcached_items_evicted_total: 0+5000x8
   restarting:
-    since: release-0.5
     tried: false
     like: restarts
     promql: resets(memcached_uptime_seconds[5m])

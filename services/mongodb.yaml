@@ -43,13 +43,10 @@ define:
 
 rules:
   down:
-    since: release-0.5
     why: It has stopped or hangs, or no longer lets its exporter in.
   turns-clients-away:
-    since: release-0.5
     holdsBack: [refuses-connections, connections-full]
   refuses-connections:
-    since: release-0.5
     tried: false
     like: refuses
     promql: ${FREE} < 1
@@ -60,7 +57,6 @@ rules:
     fires: { 'mongodb_connections{state="available"}': 0 }
     quiet: { 'mongodb_ss_connections{conn_type="available",rs_state="1"}': 40 0 40 }
   connections-full:
-    since: release-0.5
     like: nearly-full
     promql: ${OPEN} / (${OPEN} + ${FREE})
     words: MongoDB uses more than {share} of its connections
@@ -74,7 +70,6 @@ rules:
       'mongodb_connections{state="current"}': 45 90x4 45
       'mongodb_connections{state="available"}': 55 10x4 55
   no-primary:
-    since: release-0.5
     like: refuses
     promql: ${ONE} (${STATES} == bool 1) == 0
     # Drivers wait this long for an election.
@@ -92,7 +87,6 @@ rules:
       'mongodb_rs_members_state{member_idx="db-2:27017",member_state="PRIMARY",rs_state="2"}': 1 stale
       'mongodb_rs_members_state{member_idx="db-3:27017",member_state="PRIMARY",rs_state="2"}': _ _ 1
   writes-hang:
-    since: release-0.5
     # A busy server has a queue, too, but works it off within a second. A secondary may be locked for a backup.
     promql: >-
       ${WAITING} > ${ONE} (irate(mongodb_ss_opcounters{legacy_op_type=~"insert|update|delete"}[3m])
@@ -114,7 +108,6 @@ rules:
         'mongodb_op_counters_total{type="insert"}': 2
         'mongodb_replset_my_state{set="rs0"}': 2
   replica-late:
-    since: release-0.5
     # All members see the lag, but only the primary tells it. A long and steady lag is a deliberate delay.
     promql: >-
       ${LAG} and on (instance, job, port) ${OWN_STATE} == 1

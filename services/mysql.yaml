@@ -81,13 +81,11 @@ define:
 
 rules:
   down:
-    since: release-0.4
     # Some exporters could never log in, and the upgrade that brings this rule must page nobody.
     needsSeenUp: true
     note: It must have been up in the last 30 days
 
   restarting:
-    since: release-0.4
     like: restarts
     promql: changes(mysql_restarts_total[5m]) or resets(mysql_global_status_uptime[5m])
     words: MySQL has restarted more than {n} times in 5 min
@@ -97,7 +95,6 @@ rules:
     quiet: { mysql_restarts_total: 1 2 }
 
   refuses-connections:
-    since: release-0.4
     like: refuses
     promql: ${REFUSING}
     knowsCause: true
@@ -109,7 +106,6 @@ rules:
     quiet: { 'mysql_refusing_connections{cause="it is at max_connections"}': 1 stale }
 
   connections-full:
-    since: release-0.4
     like: nearly-full
     promql: >-
       (mysql_global_status_threads_connected / mysql_global_variables_max_connections
@@ -124,7 +120,6 @@ rules:
     quiet: { mysql_global_status_threads_connected: 50, mysql_global_variables_max_connections: 100 }
 
   refuses-statements:
-    since: release-0.4
     like: refuses
     promql: mysql_global_status_prepared_stmt_count / (mysql_global_variables_max_prepared_stmt_count > 0)
     unit: share
@@ -137,7 +132,6 @@ rules:
     quiet: { mysql_global_status_prepared_stmt_count: 500, mysql_global_variables_max_prepared_stmt_count: 1000 }
 
   files-full:
-    since: release-0.4
     # The cache of tables may fill most of the limit by design.
     promql: >-
       (mysql_global_status_open_files + mysql_global_status_innodb_num_open_files + mysql_global_status_threads_connected) / mysql_global_variables_open_files_limit
@@ -162,7 +156,6 @@ rules:
       mysql_global_variables_open_files_limit: 1000
 
   refuses-writes:
-    since: release-0.4
     like: refuses
     promql: mysql_refusing_writes
     holdsBack: [queries-blocked, connections-full]
@@ -177,7 +170,6 @@ rules:
     quiet: { 'mysql_refusing_writes{cause="its disk is full"}': 1 stale }
 
   read-only:
-    since: release-0.4
     like: refuses
     # A member of a group becomes read-only when another one is elected.
     # ALERTS keeps an alert whose beginning has left the range of the query.
@@ -195,7 +187,6 @@ rules:
       - { mysql_global_variables_read_only: 0 1, mysql_slave_status_slave_io_running: 1 }
 
   galera-not-ready:
-    since: release-0.4
     like: refuses
     # MariaDB also has the first metric without Galera.
     promql: mysql_global_status_wsrep_ready == 0 and mysql_global_variables_wsrep_on == 1
@@ -206,7 +197,6 @@ rules:
     quiet: { mysql_global_variables_wsrep_on: 0, mysql_global_status_wsrep_ready: 0 }
 
   queries-blocked:
-    since: release-0.4
     promql: mysql_lock_wait_seconds > 20 or ((${ROW_WAITS} or ${REPLICA_WAITS} or ${TABLE_WAITS}) unless mysql_waiting_queries)
     for: 8s
     holdsBack: [connections-full]
@@ -220,7 +210,6 @@ rules:
     quiet: { mysql_global_status_innodb_row_lock_current_waits: 2, mysql_global_status_innodb_row_lock_waits: 0+100x8 }
 
   replication-stopped:
-    since: release-0.4
     # A promoted replica may keep its stopped channel for years.
     # ALERTS keeps an alert whose beginning has left the range of the query.
     promql: >-
@@ -238,7 +227,6 @@ rules:
     quiet: { mysql_slave_status_slave_sql_running: 0 }
 
   replica-cut-off:
-    since: release-0.4
     # With the port as a label, the alert of a primary that is down holds this one back.
     promql: >-
       count_values without () ("master_port", (mysql_slave_status_master_port or mysql_slave_status_source_port)
@@ -265,7 +253,6 @@ rules:
       mysql_slave_status_last_io_errno: 2003x3 0
 
   replica-late:
-    since: release-0.4
     promql: (mysql_slave_status_seconds_behind_master or mysql_slave_status_seconds_behind_source) - mysql_slave_status_sql_delay
     unit: s
     threshold: 60

@@ -26,11 +26,9 @@ define:
 
 rules:
   down:
-    since: release-0.3
     why: It has stopped, hangs, or no longer serves its stub_status. Its error log has the reason.
 
   workers-crashing:
-    since: release-0.4
     like: restarts
     promql: changes(nginx_worker_crashes_total[5m])
     threshold: 2
@@ -43,7 +41,6 @@ rules:
     quiet: { nginx_worker_crashes_total: 1 2 }
 
   worker-frozen:
-    since: release-0.4
     like: refuses
     promql: nginx_workers_stopped > 0
     means: stuck
@@ -55,7 +52,6 @@ rules:
     quiet: { nginx_workers_stopped: 1 0 }
 
   refuses-connections:
-    since: release-0.4
     like: refuses
     promql: nginx_refusing_connections
     knowsCause: true
@@ -69,7 +65,6 @@ rules:
     quiet: { 'nginx_refusing_connections{cause="it is at worker_connections"}': 1 stale }
 
   upstream-down:
-    since: release-0.4
     like: refuses
     promql: nginx_upstream_down
     # An application needs longer to restart than a server.
@@ -86,7 +81,6 @@ rules:
     quiet: { 'nginx_upstream_down{upstream="127.0.0.1:3000"}': 1 stale }
 
   connections-full:
-    since: release-0.3
     # nginx reads the two counters one after the other, so they may differ by a few. They cannot be read while it is full, so they show an
     # outage only after its end.
     promql: ${DROPS} unless on (instance, job, port) last_over_time(nginx_refusing_connections[4m])

@@ -26,13 +26,10 @@ define:
   USED: pgbouncer_used_clients / (pgbouncer_config_max_client_connections > 0)
 
 rules:
-  down: { since: release-0.5 }
   turns-clients-away:
-    since: release-0.5
     holdsBack: [refuses-connections, connections-full]
     why: &full New clients get an error. SHOW CLIENTS in the database pgbouncer shows who holds the connections. Raise max_client_conn, and reload.
   refuses-connections:
-    since: release-0.5
     tried: false
     like: refuses
     # The limit does not apply to the exporter.
@@ -44,7 +41,6 @@ rules:
     fires: { pgbouncer_used_clients: 101, pgbouncer_config_max_client_connections: 100 }
     quiet: { pgbouncer_used_clients: 60 100 60, pgbouncer_config_max_client_connections: 100 }
   connections-full:
-    since: release-0.5
     tried: false
     like: nearly-full
     promql: ${USED}
@@ -55,7 +51,6 @@ rules:
     # Old and new workers overlap during a deployment.
     quiet: { pgbouncer_used_clients: 45 90x4 45, pgbouncer_config_max_client_connections: 100 }
   clients-wait:
-    since: release-0.5
     tried: false
     promql: max without (user) (pgbouncer_pools_client_maxwait_seconds)
     unit: s

@@ -28,16 +28,13 @@ metrics:
 
 rules:
   down:
-    since: release-0.5
     why: It has stopped, hangs, or has no free worker, so visitors get errors. Look at its log. If that names max_children, look for slow scripts.
 
   turns-clients-away:
-    since: release-0.5
     holdsBack: [workers-full, workers-stuck]
     why: Visitors wait, or get 504. Look at its log. If that names max_children, look for a slow database or script, or raise pm.max_children.
 
   workers-full:
-    since: release-0.5
     like: refuses
     # The queue of a Unix socket is always 0, and no metric has pm.max_children. But once a pool has reached that limit, it equals the peak.
     # The request for the status may itself take one worker.
@@ -71,7 +68,6 @@ rules:
         }
 
   workers-stuck:
-    since: release-0.5
     # A pool with pm = static never reports its limit, so on a Unix socket only this rule sees it.
     promql: >-
       phpfpm_active_processes >= (phpfpm_max_active_processes > 2) and phpfpm_idle_processes == 0

@@ -38,11 +38,9 @@ define:
 
 rules:
   down:
-    since: release-0.5
     why: It has stopped or hangs, or its exporter cannot read the queue. Run `postfix status` and `postfix check`, and look at the mail log.
-  turns-clients-away: { since: release-0.5, tried: false }
+  turns-clients-away: { tried: false }
   refuses-mail:
-    since: release-0.5
     like: refuses
     promql: >-
       sum without (code) (increase(${FAILED}[5m]) and changes(${FAILED}[5m]) > 2)
@@ -57,7 +55,6 @@ rules:
       'postfix_smtpd_messages_rejected_total{code="554"}': 0+20x8
       postfix_cleanup_messages_processed_total: 30
   queue-stuck:
-    since: release-0.5
     promql: >-
       ${ALL} (${QUEUED}{${NEW}}) - ${ALL} (${YOUNGER}{${NEW}, le=~"100([.]0)?"}) > 0
       unless ${SERVER} (increase(${DONE}[3m]) > 0 or delta(${QUEUED}{${NEW}}[3m]) < 0)
@@ -79,7 +76,6 @@ rules:
       'postfix_showq_message_age_seconds_bucket{queue="incoming",le="100"}': 0
       postfix_qmgr_messages_removed_total: 0+100x14
   cannot-deliver:
-    since: release-0.5
     # The alert does not end merely because the mails have grown old.
     promql: >-
       ${ALL} (${QUEUED}{queue=~"deferred|active"}) > 0 and ${SERVER} (${LATE} >= 5 unless ${LATE} < increase(${DONE}[20m])
@@ -103,7 +99,6 @@ rules:
       'postfix_showq_message_age_seconds_bucket{queue="deferred",le="10000"}': 13
       postfix_qmgr_messages_removed_total: 30
   queue-grows:
-    since: release-0.5
     tried: false
     promql: ${ALL} (${QUEUED}{queue!="hold"}) > 1000 and ${ALL} (delta(${QUEUED}{queue!="hold"}[5m])) > 50
     for: 10m

@@ -60,11 +60,7 @@ define:
   ARCHIVING_FAILS: increase(pg_stat_archiver_failed_count[5m]) > 0 unless increase(pg_stat_archiver_archived_count[5m]) > 0
 
 rules:
-  down:
-    since: release-0.3
-
   restarting:
-    since: release-0.4
     like: restarts
     promql: changes(pg_checkpointer_start_time_seconds[5m]) or changes(pg_postmaster_start_time_seconds[5m])
     words: PostgreSQL has restarted more than {n} times in 5 min
@@ -74,7 +70,6 @@ rules:
     quiet: { pg_postmaster_start_time_seconds: 1 2 }
 
   refuses-connections:
-    since: release-0.4
     like: refuses
     promql: pg_refusing_connections
     holdsBack: [connections-full]
@@ -88,7 +83,6 @@ rules:
     quiet: { 'pg_refusing_connections{cause="it is at max_connections"}': 1 stale }
 
   refuses-writes:
-    since: release-0.4
     like: refuses
     promql: pg_refusing_writes
     holdsBack: [queries-blocked, connections-full]
@@ -103,7 +97,6 @@ rules:
     quiet: { 'pg_refusing_writes{cause="it is read-only"}': 1 stale }
 
   queries-blocked:
-    since: release-0.4
     promql: pg_lock_wait_seconds
     window: 2m
     unit: s
@@ -120,7 +113,6 @@ rules:
     quiet: { 'pg_lock_wait_seconds{datname="shop"}': 5 }
 
   transaction-forgotten:
-    since: release-0.4
     promql: pg_prepared_xact_age_seconds
     unit: s
     threshold: 120
@@ -134,7 +126,6 @@ rules:
     quiet: { 'pg_prepared_xact_age_seconds{datname="shop"}': 2 }
 
   connections-full:
-    since: release-0.3
     like: nearly-full
     # Since version 0.13, postgres_exporter gives the label `server` only to the limit.
     promql: >-
@@ -154,7 +145,6 @@ rules:
     quiet: { 'pg_stat_database_numbackends{datname="shop"}': 50, pg_settings_max_connections: 100 }
 
   replication-broken:
-    since: release-0.3
     # A standby may have copies of its primary's slots, which are never active.
     promql: pg_replication_slots_active == 0 unless on (instance, job, port) pg_replication_is_replica == 1
     for: 5m
@@ -165,7 +155,6 @@ rules:
     quiet: { pg_replication_is_replica: 1, 'pg_replication_slots_active{slot_name="db_2"}': 0 }
 
   replication-stopped:
-    since: release-0.4
     promql: pg_replication_stopped
     for: 1m
     holdsBack: [replication-broken, replica-late]
@@ -180,7 +169,6 @@ rules:
     quiet: { 'pg_replication_stopped{cause="its replay is paused"}': 1 stale }
 
   replica-cut-off:
-    since: release-0.3
     like: is-zero
     metric: pg_replication_is_streaming
     for: 2m
@@ -193,7 +181,6 @@ rules:
     quiet: { pg_replication_is_streaming: 0x3 1 }
 
   replica-late:
-    since: release-0.3
     # Before version 0.14, postgres_exporter gives the age of the last transaction, which also grows while nobody writes.
     promql: >-
       pg_replication_lag_seconds
@@ -212,7 +199,6 @@ rules:
     quiet: { pg_settings_recovery_min_apply_delay_seconds: 900, pg_replication_lag_seconds: 900 }
 
   replica-behind:
-    since: release-0.3
     promql: max without (slot_name, state, pid) (pg_stat_replication_pg_wal_lsn_diff{state!="backup"})
     unit: By
     threshold: 1 GiB
@@ -226,7 +212,6 @@ rules:
     quiet: { 'pg_stat_replication_pg_wal_lsn_diff{client_addr="10.0.0.3",state="backup"}': 3000000000 }
 
   archiving-fails:
-    since: release-0.3
     promql: pg_archiver_stalled_seconds > 30 or (${ARCHIVING_FAILS})
     former:
       promql: ${ARCHIVING_FAILS}
@@ -239,7 +224,6 @@ rules:
     quiet: { pg_stat_archiver_archived_count: 7+1x14, pg_stat_archiver_failed_count: 0+1x14 }
 
   ids-running-out:
-    since: release-0.3
     # Despite its name, the metric counts transactions.
     promql: max without (datname) (pg_database_wraparound_age_datfrozenxid_seconds) / 2^31
     unit: share

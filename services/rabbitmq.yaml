@@ -29,14 +29,12 @@ define:
 
 rules:
   down:
-    since: release-0.5
     # It needs longer to restart than most servers.
     for: 1m
     why: It has stopped or hangs, or has paused because it lost most of its cluster. Look at its log, and at `rabbitmq-diagnostics status`.
     quiet: { rabbitmq_up: 1 0 0 0 1 }
-  turns-clients-away: { since: release-0.5, tried: false }
+  turns-clients-away: { tried: false }
   blocks-publishers:
-    since: release-0.5
     like: refuses
     promql: >-
       label_replace(rabbitmq_alarms_free_disk_space_watermark == 1, "cause", "its free disk space is below the limit", "", "")
@@ -53,7 +51,6 @@ rules:
     # A garbage collection ends the alarm.
     quiet: { rabbitmq_alarms_memory_used_watermark: 0 1 0 }
   refuses-connections:
-    since: release-0.5
     tried: false
     like: refuses
     promql: rabbitmq_alarms_file_descriptor_limit == 1 or rabbitmq_process_open_fds / (rabbitmq_process_max_fds > 0) > 0.99
@@ -64,7 +61,6 @@ rules:
     fires: { rabbitmq_alarms_file_descriptor_limit: 1 }
     quiet: { rabbitmq_alarms_file_descriptor_limit: 0, rabbitmq_process_open_fds: 850, rabbitmq_process_max_fds: 1024 }
   files-full:
-    since: release-0.5
     tried: false
     like: nearly-full
     promql: rabbitmq_process_open_fds / (rabbitmq_process_max_fds > 0)
@@ -74,7 +70,6 @@ rules:
     fires: { rabbitmq_process_open_fds: 850, rabbitmq_process_max_fds: 1024 }
     quiet: { rabbitmq_process_open_fds: 430 850x4 430, rabbitmq_process_max_fds: 1024 }
   memory-full:
-    since: release-0.5
     like: nearly-full
     promql: rabbitmq_process_resident_memory_bytes / (rabbitmq_resident_memory_limit_bytes > 0)
     threshold: 0.9
@@ -86,7 +81,6 @@ rules:
     # The memory of quorum queues grows until their log is flushed.
     quiet: { rabbitmq_process_resident_memory_bytes: 8e8+3e7x5 4e8, rabbitmq_resident_memory_limit_bytes: 1e9 }
   delivers-nothing:
-    since: release-0.5
     # Dead letters may lie for months. So the alert begins only with messages that came after the last delivery, and lasts until the next one.
     promql: >-
       sum without (vhost, queue) (${READY} unless ${CONSUMED_ELSEWHERE}) > 0
@@ -112,7 +106,6 @@ rules:
         rabbitmq_consumers: 0
         'rabbitmq_global_messages_delivered_total{protocol="amqp091",queue_type="rabbit_classic_queue"}': 0
   backlog-grows:
-    since: release-0.5
     tried: false
     # A stream reports all that it retains as ready, also what its consumers have read.
     promql: >-

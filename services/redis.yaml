@@ -37,11 +37,7 @@ metrics:
   redis_rejected_connections_total: rejected connections
 
 rules:
-  down:
-    since: release-0.3
-
   restarting:
-    since: release-0.4
     like: restarts
     promql: changes(redis_restarts_total[5m]) or resets(redis_uptime_in_seconds[5m])
     words: Redis has restarted more than {n} times in 5 min
@@ -51,7 +47,6 @@ rules:
     quiet: { redis_restarts_total: 1 2 }
 
   refuses-clients:
-    since: release-0.4
     like: refuses
     promql: redis_refusing_clients
     holdsBack: [connections-full]
@@ -65,7 +60,6 @@ rules:
     quiet: { 'redis_refusing_clients{cause="it is at maxclients"}': 1 stale }
 
   refuses-writes:
-    since: release-0.4
     like: refuses
     # Only redis_exporter has the second metric. The errors of a failover show in at most two scrapes.
     promql: redis_refusing_writes or changes(redis_errors_total{err=~"OOM|MISCONF|NOREPLICAS|READONLY"}[2m]) > 2
@@ -82,7 +76,6 @@ rules:
     quiet: { 'redis_errors_total{err="READONLY"}': 0 40 50 }
 
   cluster-down:
-    since: release-0.4
     like: refuses
     # Without cluster-require-full-coverage, the state is ok while slots are missing.
     promql: redis_cluster_state * (redis_cluster_slots_assigned - redis_cluster_slots_fail) < 16384
@@ -93,7 +86,6 @@ rules:
     quiet: { redis_cluster_slots_fail: 0, redis_cluster_state: 1, redis_cluster_slots_assigned: 16384 }
 
   connections-full:
-    since: release-0.3
     like: nearly-full
     promql: redis_connected_clients / (redis_config_maxclients > 0 or redis_max_clients > 0)
     words: Redis uses more than {share} of its connections
@@ -103,7 +95,6 @@ rules:
     quiet: { redis_connected_clients: 50, redis_config_maxclients: 100 }
 
   memory-full:
-    since: release-0.3
     # A cache is full by design. The volatile policies evict only keys that expire.
     promql: >-
       redis_memory_used_bytes / (redis_memory_max_bytes > 0)
@@ -125,7 +116,6 @@ rules:
       redis_instance_info{maxmemory_policy="allkeys-lru"}: 1
 
   replication-broken:
-    since: release-0.3
     like: is-zero
     metric: redis_master_link_up
     for: 2m
@@ -137,7 +127,6 @@ rules:
     quiet: { 'redis_master_link_up{master_host="10.0.0.1"}': 0x3 1 }
 
   sync-repeats:
-    since: release-0.4
     # Each new replica needs one full copy.
     promql: changes(redis_replica_resyncs_full[5m]) - max_over_time(redis_connected_slaves[5m])
     threshold: 2
@@ -150,7 +139,6 @@ rules:
     quiet: { redis_replica_resyncs_full: 0+1x4 4x5, redis_connected_slaves: 0+1x4 }
 
   replica-late:
-    since: release-0.3
     # A replica confirms its position each second, even if nobody writes.
     promql: redis_connected_slave_lag_seconds{slave_state="online"}
     unit: s
@@ -165,7 +153,6 @@ rules:
     quiet: { 'redis_connected_slave_lag_seconds{slave_ip="10.0.0.3",slave_state="wait_bgsave"}': 25 }
 
   saving-fails:
-    since: release-0.3
     promql: redis_rdb_last_bgsave_status == 0 or redis_aof_last_write_status == 0
     for: 30s
     severity: critical

@@ -41,11 +41,9 @@ define:
 
 rules:
   down:
-    since: release-0.5
     why: It has stopped, or hangs. Look at its log.
 
   service-down:
-    since: release-0.5
     like: refuses
     # Only a service with a health check has the first metric.
     promql: label_replace(max without (url) (traefik_service_server_up) == 0 or ${FAILING} > 0.5, ${OWN_NAME})
@@ -69,7 +67,6 @@ rules:
       traefik_service_requests_total{code="502",method="GET",protocol="http",service="shop@file"}: 1 8 15
 
   server-down:
-    since: release-0.5
     promql: label_replace(traefik_service_server_up == 0, ${OWN_NAME})
     for: 3m
     about: upstream
@@ -83,7 +80,6 @@ rules:
       traefik_service_server_up{service="shop@file",url="http://127.0.0.1:3001"}: 1 0x4 stale
 
   files-full:
-    since: release-0.5
     like: nearly-full
     # Many programs have the first two metrics.
     promql: process_open_fds / (process_max_fds > 0) and on (instance, job, port) traefik_config_reloads_total

@@ -10,7 +10,7 @@ import { didYouMean } from '../../src/core/base/text/did-you-mean.ts';
 import { invalidArgument } from '../../src/core/base/errors.ts';
 import { parseSelector, splitSelectors } from '../../src/core/data/model/names.ts';
 import { withPieces } from './queries.ts';
-import { type Example, OLDEST, type ServiceFile, type WrittenRule } from './schema.ts';
+import { type Example, type ServiceFile, type WrittenRule } from './schema.ts';
 
 export interface ServiceRule {
   readonly name: string;
@@ -63,12 +63,11 @@ const downRule = ({ title, up, rules }: ServiceFile): Partial<WrittenRule> => ({
   quiet: [{ [up]: '1 0 1' }],
 });
 
-/** Only the agent has this series, so its job is known. @param since that of the rule `down`. */
-function turnsAwayRule({ name, title, rules }: ServiceFile, since: string, cause: string): WrittenRule {
+/** Only the agent has this series, so its job is known. */
+function turnsAwayRule({ name, title, rules }: ServiceFile, cause: string): WrittenRule {
   const series = `${REFUSING}{job="${name}",cause=${JSON.stringify(cause)}}`;
   return {
-    // Probes came with release 0.5.0.
-    since: [OLDEST, 'release-0.4'].includes(since) ? 'release-0.5' : since,
+    since: rules['down']?.since,
     like: 'refuses',
     promql: `${REFUSING}{job="${name}"}`,
     holdsBack: 'connections-full' in rules ? ['connections-full'] : [],
@@ -86,10 +85,9 @@ function turnsAwayRule({ name, title, rules }: ServiceFile, since: string, cause
 /** Adds the rules that every service has. The file may change their fields. */
 export function withImpliedRules(file: ServiceFile): ServiceFile {
   const { down } = file.rules;
-  if (down === undefined) throw invalidArgument('down', 'down is missing; write down: { since: FORMAT }');
   const rules: ServiceFile['rules'] = { ...file.rules, down: { ...downRule(file), ...down } };
   const [cause = 'it closes new connections'] = file.probes?.flatMap(({ refuses = {} }) => Object.keys(refuses)) ?? [];
-  rules[TURNS_AWAY] = { ...turnsAwayRule(file, down.since, cause), ...rules[TURNS_AWAY] };
+  rules[TURNS_AWAY] = { ...turnsAwayRule(file, cause), ...rules[TURNS_AWAY] };
   return { ...file, rules };
 }
 
@@ -135,7 +133,7 @@ export function ruleOf(file: ServiceFile, key: string, written: WrittenRule): Se
     usualPorts: [0, file.ports, file.page?.ports ?? [], file.page?.sharedPorts ?? [], file.exporter?.port ?? []]
       .flat()
       .map(String),
-    ...(since !== OLDEST && { since }),
+    ...(since && { since }),
     ...(like && LIKE[like]),
     ...fields,
     ...textsOf(fields),

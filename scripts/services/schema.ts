@@ -1,7 +1,7 @@
 // The keys of services/NAME.yaml. CONTRIBUTING.md has the recipe.
 import { z } from 'zod';
 import { MEANS } from '../../src/core/alerts/rules/meaning.ts';
-import { FEATURES } from '../../src/core/features/control/features.ts';
+import { FEATURES, REQUIRED_FEATURES } from '../../src/core/features/control/features.ts';
 import { AGENT_KEYS } from './agent-keys.ts';
 
 const text = z.string().trim().min(1);
@@ -15,9 +15,8 @@ const samples = z.coerce.string().regex(SAMPLES, 'it must be a number, or sample
 const example = z.record(text, samples);
 const examples = z.preprocess((given) => [given].flat(), z.array(example).min(1));
 
-/** Every broker that may be in a cluster has the rules of this release. */
-export const OLDEST = 'release-0.3';
-const RELEASES = [OLDEST, ...FEATURES.filter((name) => name.startsWith('release-'))];
+/** No release has this format yet. */
+const COMING = FEATURES.slice(REQUIRED_FEATURES.length);
 
 /** Most are the fields of any rule (src/core/alerts/rules/rule.ts), or of its meaning (meaning.ts there). */
 const rule = z
@@ -56,9 +55,9 @@ const rule = z
     tried: z.literal(false),
     fires: examples,
     quiet: examples,
+    since: z.enum(COMING, `only a new rule has it, with the format that no release has: ${COMING.join()}`),
   })
-  .partial()
-  .extend({ since: z.enum(RELEASES, `a new rule needs the format that no release has: ${RELEASES.at(-1)}`) });
+  .partial();
 
 const chart = z.strictObject({
   unit: z.enum(['none', 'share', 'By', 'By/s', 's', '/s']).default('none'),

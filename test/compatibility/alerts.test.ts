@@ -35,8 +35,8 @@ async function upgradeFrom(release: string): Promise<void> {
   const id = world.ids[0] as BrokerId;
   const disk = diskWith(world, before.files);
   let dataUsed = 0.1;
-  // The formats that these three releases lack cannot be held.
-  world.start(id, { disk, holdsFormats: !['0.1.0', '0.2.0', '0.3.0'].includes(release) });
+  // The formats that older releases lack cannot be held.
+  world.start(id, { disk, holdsFormats: release >= '0.6.0' });
   for (const host of ['db-1', 'db-2']) await startHost(join(HERE, '../..'), world, host, () => dataUsed);
   await world.until('the broker is ready', allReady(world));
   await world.advance(30_000);

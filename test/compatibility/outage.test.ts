@@ -45,8 +45,8 @@ for (const release of RELEASES.slice(RELEASES.indexOf('0.4.0'))) {
     assert.deepEqual(rulesOf(alerts.filter(({ replacedBy }) => replacedBy.length > 0)), ['postgresql-down']);
   });
 
-  test(`with the formats of ${release}, its alerts stay as they are, and nothing is sent`, async () => {
-    world.start(id, { disk, holdsFormats: true });
+  test(`after the first start, the alerts of ${release} stay as they are, and nothing is sent`, async () => {
+    world.start(id, { disk, holdsFormats: release >= '0.6.0' });
     startScraping(world, failing);
     await world.until('the broker is ready', allReady(world));
     await world.advance(2 * MINUTE);

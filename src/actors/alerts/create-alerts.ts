@@ -138,9 +138,6 @@ export function createAlerts(ports: AlertsPorts): Alerts {
       return createRouter(current, { labelsOf, alertTies: alertTiesOf(current) });
     },
     evidence: createEvidence(context),
-    recordsUnknown: () => hasFeature('release-0.5'),
-    recordsOutages: () => hasFeature('release-0.6'),
-    recordsHolds: () => hasFeature('release-0.6'),
     isStrained: () => ports.trouble().isLagging,
     recordedMs: () => state.alerts.changedMs,
   });

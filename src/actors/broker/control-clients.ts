@@ -59,9 +59,8 @@ function startRemoteWrite({ broker, directory, parts }: ControlClientPorts, docu
   });
 }
 
-function poolOfRules({ broker: { clock }, control, directory, parts: { service } }: ControlClientPorts): QueryPool {
-  const isUpgraded = () => control.features.has('release-0.5');
-  const aggregate = spreadAggregates((...call) => service.aggregate(...call), { directory, isUpgraded, clock });
+function poolOfRules({ broker: { clock }, directory, parts: { service } }: ControlClientPorts): QueryPool {
+  const aggregate = spreadAggregates((...call) => service.aggregate(...call), { directory, clock });
   return createLocalPool({ ...service, aggregate });
 }
 
@@ -153,7 +152,7 @@ export function createControlClients(ports: ControlClientPorts) {
   });
   stops.add(access);
   const handlers: ControlHandlers = {
-    sendLogLines: createLogLineIntake({ ...documents, tokenHosts, features: () => control.features }),
+    sendLogLines: createLogLineIntake({ ...documents, tokenHosts }),
     sendHostChange: createHostChangeIntake(documents),
     announceChange: createAnnouncementIntake(documents),
     ...logAgentHandlers(parts.ingest.logAgents),

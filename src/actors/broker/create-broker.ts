@@ -184,7 +184,6 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
         budget,
         seriesMemory,
         seriesLimits,
-        hasLongParts: () => control.features.has('release-0.5'),
         filedHosts: async () => (history === null ? [] : history.allHosts(shard)),
         filedCounters: filedCountersOf(clock, () => ({ reader: parts.reader, shard: replicas.get(shard) })),
         schemas,

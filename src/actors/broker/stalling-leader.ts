@@ -14,7 +14,7 @@ import type { RaftGroup } from '../cluster/raft/raft-group.ts';
 export interface StallingLeaderPorts extends ChorePorts {
   readonly self: BrokerId;
   readonly raft: Pick<RaftGroups, 'groups' | 'fitness'>;
-  readonly control: Pick<ControlGroup, 'work'> & { readonly features: Pick<ControlGroup['features'], 'has'> };
+  readonly control: Pick<ControlGroup, 'work'>;
   readonly warn: (message: string) => void;
 }
 
@@ -47,8 +47,6 @@ export function handOverWhenStalling({ self, raft, control, peers, clock, warn }
 
   const timer = repeatChore({ peers, clock }, limits.moving.everyMs, () => {
     if (!raft.fitness.isStalling()) return failures.clear();
-    // Earlier releases do not say when they are slow, so they would always look fit.
-    if (!control.features.has('release-0.5')) return;
     for (const group of raft.groups.values()) if (group.status.serving && !transferring.has(group)) handOver(group);
   });
   return { stop: () => timer.cancel() };

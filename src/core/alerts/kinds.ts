@@ -1,5 +1,5 @@
 // Rules, silences and receivers as kinds of documents.
-import { documentKind, type Format } from '../features/control/document-kind.ts';
+import { documentKind } from '../features/control/document-kind.ts';
 import { silenceRoom } from '../features/control/documents.ts';
 import { invalidArgument } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
@@ -25,7 +25,6 @@ export const ruleKind = documentKind({
   read: readRule,
   parse: writtenRule,
   stored: storedRule,
-  formats: ({ declared }) => Object.keys(declared).map((field): Format => ({ feature: 'release-0.5', field })),
   shown: ruleJson,
 });
 
@@ -68,10 +67,6 @@ export const receiverKind = documentKind({
     refuseUnclearZone(receiver.rotation?.zone, undefined, 'rotation.zone');
     return withFormerKeys(receiver, before);
   },
-  formats: (receiver) =>
-    Object.values(receiver.alertmanager?.['details'] ?? {}).flatMap((detail): Format[] =>
-      typeof detail === 'string' ? [] : [{ feature: 'release-0.5', field: 'alertmanager', what: 'a nested detail' }],
-    ),
   shown: shownReceiver,
   secrets: receiverSecrets,
 });

@@ -52,11 +52,11 @@ export interface Alert {
   readonly text: string;
   /** The text with the current reason, if `text` has an earlier one. */
   readonly textNow?: string;
-  /** The reason why its rule cannot tell whether the problem lasts, such as `web-1 is offline`. Needs the format `release-0.5`. */
+  /** The reason why its rule cannot tell whether the problem lasts, such as `web-1 is offline`. */
   readonly unknown?: string;
-  /** It stays after the alert has fired, because the message names a planned change. Needs the format `release-0.6`. */
+  /** It stays after the alert has fired, because the message names a planned change. */
   readonly hold?: Hold;
-  /** The reason why it ends although its problem lasts, such as `anna has accepted this as normal`. Needs the format `release-0.6`. */
+  /** The reason why it ends although its problem lasts, such as `anna has accepted this as normal`. */
   readonly endNote?: string;
   /** The labels of the series, with `instance`. Empty for a rule with `metric` and one alert for each host. */
   readonly labels: Labels;
@@ -72,11 +72,11 @@ export interface Alert {
   readonly waitsUntilMs?: Millis;
   /** Missing if it has none. */
   readonly ties?: Ties;
-  /** Of an alert about a site or a check: the beginning of its outage (inhibitions/outage.ts). Needs the format `release-0.6`. */
+  /** Of an alert about a site or a check: the beginning of its outage (inhibitions/outage.ts). */
   readonly outageMs?: Millis;
-  /** The last time at which it got worse (send/at-receiver/worse.ts). Needs the format `release-0.6`. */
+  /** The last time at which it got worse (send/at-receiver/worse.ts). */
   readonly worseMs?: Millis;
-  /** Its value when it fired or last got worse. A new leader compares with this. Needs the format `release-0.6`. */
+  /** Its value when it fired or last got worse. A new leader compares with this. */
   readonly toldShare?: number;
   /** The time at which the alert could first be sent; 0 until then. The `after` of a receiver counts from it. */
   readonly raisedMs: Millis;
@@ -117,7 +117,7 @@ export interface Explanation {
   readonly endMs: Millis;
   /** The last entry is the likely cause. Missing if nothing waits. */
   readonly waitsFor?: readonly Waited[];
-  /** Present if `text` names a likely cause (cause.ts). Needs the format `release-0.5`. */
+  /** Present if `text` names a likely cause (cause.ts). */
   readonly cause?: 'wait' | 'change' | 'use';
 }
 

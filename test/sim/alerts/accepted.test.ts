@@ -8,7 +8,6 @@ import type { SendMessage } from '../../../src/actors/alerts/send/send-message.t
 import type { Json } from '../../../src/actors/base/api/table/json.ts';
 import type { BrokerId } from '../../../src/core/base/ids.ts';
 import { parseSelector, sortedLabels } from '../../../src/core/data/model/names.ts';
-import { type Feature, FEATURES } from '../../../src/core/features/control/features.ts';
 import { allReady, answerOf, startAgent } from '../../support/scenes.ts';
 
 const unitOf = (name: string) => `systemd.unit.active_state=failed,systemd.unit.name=${name}.service`;
@@ -17,11 +16,11 @@ const part = (name: string, id: string) => `systemd.unit.state.part{${unitOf(nam
 const TEXT = 'A systemd unit has failed on db: backup.service';
 
 /** @param values by selector. Tests change them. */
-async function watched(values: Record<string, number>, brokers = 1, formats: readonly Feature[] = FEATURES) {
+async function watched(values: Record<string, number>, brokers = 1) {
   const told: string[] = [];
   const sendMessage: SendMessage = async (_, { body }) => void told.push((JSON.parse(body) as { title: string }).title);
   const cluster = createWorld({ brokers, shards: 1, replicas: brokers, seed: 1, heartbeatMs: 500, sendMessage });
-  const start = (id: BrokerId) => cluster.start(id, { readsFormats: [...formats] });
+  const start = (id: BrokerId) => cluster.start(id);
   for (const id of cluster.ids) start(id);
   await cluster.until('the brokers are ready', allReady(cluster));
   await cluster.advance(3_000);
@@ -229,17 +228,6 @@ test('an accepted problem is told again if its agent no longer reports parts', a
   await news(30);
   delete values[part('backup', 'a')];
   assert.deepEqual(await news(120), [TEXT]);
-});
-
-test('nothing is accepted while an older broker may become the leader', async () => {
-  const { news, accept, acceptable } = await watched(
-    { ...FAILS },
-    1,
-    FEATURES.slice(0, FEATURES.indexOf('release-0.6')),
-  );
-  await news(60);
-  assert.equal((await acceptable()).acceptable, false);
-  await assert.rejects(accept(), /the format "release-0.6" is off/);
 });
 
 test.run();

@@ -5,7 +5,6 @@ import * as assert from 'uvu/assert';
 import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
 import type { SendMessage } from '../../../src/actors/alerts/send/send-message.ts';
 import type { ControlState } from '../../../src/core/features/control/control-state.ts';
-import { FEATURES } from '../../../src/core/features/control/features.ts';
 import type { BrokerId } from '../../../src/core/base/ids.ts';
 import { parseSelector, sortedLabels } from '../../../src/core/data/model/names.ts';
 import type { HostService } from '../../../src/core/data/model/host-service.ts';
@@ -20,7 +19,7 @@ async function watched(values: Record<string, number>, services: readonly HostSe
   };
   const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, sendMessage });
   const id = cluster.ids[0] as BrokerId;
-  cluster.start(id, { readsFormats: [...FEATURES] });
+  cluster.start(id);
   await cluster.until('the broker is ready', allReady(cluster));
   await cluster.advance(3_000);
   await answerOf(cluster, 'a receiver', cluster.broker(id).alerts.putReceiver('ops', { url: 'https://ops/' }));

@@ -9,8 +9,9 @@ import type { BrokerId } from '../../../src/core/base/ids.ts';
 import { DAY_MS, MINUTE_MS } from '../../../src/core/base/text/units.ts';
 import type { HostService } from '../../../src/core/data/model/host-service.ts';
 import { parseSelector } from '../../../src/core/data/model/names.ts';
-import { FEATURES } from '../../../src/core/features/control/features.ts';
+import { FEATURES, REQUIRED_FEATURES } from '../../../src/core/features/control/features.ts';
 import { writeBody } from '../../support/exporters.ts';
+import { withNewRules } from '../../support/new-rules.ts';
 import { allReady, answerOf, startAgent } from '../../support/scenes.ts';
 
 /** @param page the values of series, by their selectors. Tests change them. */
@@ -123,18 +124,21 @@ test('a hold lists only some alerts of a fleet, and its time does not count towa
   assert.is((await news(150)).filter((rule) => rule === 'mild').length, 100);
 });
 
-test('what was down before an upgrade stays pending for a day, which a restart does not begin anew', async () => {
-  const before = FEATURES.slice(0, FEATURES.indexOf('release-0.5'));
-  const { news, restart, explain } = await watched({ 'mongodb_up{job=db}': 0 }, before);
-  await news(60);
-  await restart();
-  assert.equal(await news(120), []);
-  await restart();
-  assert.equal(await news(60), []);
-  const { reason, leftMs } = explain('mongodb-down');
-  assert.is(reason, 'Not sent: it is held: it has failed since before the upgrade that brought its rule.');
-  assert.is(Math.round((DAY_MS - leftMs) / MINUTE_MS), 3);
-});
+test(
+  'what was down before an upgrade stays pending for a day, which a restart does not begin anew',
+  withNewRules(['mongodb'], async () => {
+    const before = [...REQUIRED_FEATURES];
+    const { news, restart, explain } = await watched({ 'mongodb_up{job=db}': 0 }, before);
+    await news(60);
+    await restart();
+    assert.equal(await news(120), []);
+    await restart();
+    assert.equal(await news(60), []);
+    const { reason, leftMs } = explain('mongodb-down');
+    assert.is(reason, 'Not sent: it is held: it has failed since before the upgrade that brought its rule.');
+    assert.is(Math.round((DAY_MS - leftMs) / MINUTE_MS), 3);
+  }),
+);
 
 test('the scrape of a service that is down is left to the alert about that service', async () => {
   const page = { 'up{job=caddy,port=2019}': 1, 'caddy_up{job=caddy,port=2019}': 1 };

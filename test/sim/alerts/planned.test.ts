@@ -7,7 +7,6 @@ import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
 import type { SendMessage } from '../../../src/actors/alerts/send/send-message.ts';
 import type { Json } from '../../../src/actors/base/api/table/json.ts';
 import type { BrokerId } from '../../../src/core/base/ids.ts';
-import { FEATURES } from '../../../src/core/features/control/features.ts';
 import { writeBody } from '../../support/exporters.ts';
 import { createPlannedHost } from '../../support/planned-host.ts';
 import { allReady, answerOf } from '../../support/scenes.ts';
@@ -26,7 +25,7 @@ interface Sent {
 }
 
 /** The host `shop` has a Redis and a check. With `isSingle`, it runs that check itself, by a name that nobody knows as its own. */
-async function started({ brokers = 1, isSingle = false, readsFormats = [...FEATURES] } = {}) {
+async function started({ brokers = 1, isSingle = false } = {}) {
   const told: string[] = [];
   const sendMessage: SendMessage = async (_, { body }) => {
     const { alerts } = JSON.parse(body) as { alerts: Sent[] };
@@ -38,7 +37,7 @@ async function started({ brokers = 1, isSingle = false, readsFormats = [...FEATU
   };
   const options = { brokers, shards: 1, replicas: brokers, seed: 1, heartbeatMs: 1_000, startMs: START_MS };
   const cluster = createWorld({ ...options, sendMessage });
-  for (const id of cluster.ids) cluster.start(id, { readsFormats });
+  for (const id of cluster.ids) cluster.start(id);
   await cluster.until('the brokers are ready', allReady(cluster));
   const running = () => cluster.ids.find((id) => cluster.isRunning(id)) as BrokerId;
 
@@ -255,17 +254,5 @@ for (const [story, stopsFirst, offSeconds] of [
     await comeBack(70);
     assert.equal(await news(120), []);
   });
-
-test('while the format is off, the brokers give no time, so the agent gives it to its services', async () => {
-  for (const isOn of [false, true]) {
-    const readsFormats = FEATURES.filter((feature) => isOn || feature !== 'release-0.6');
-    const { shop, news } = await started({ readsFormats });
-    shop.changePackage();
-    await news(3);
-    assert.is(shop.isChangeUnheard(), !isOn);
-    await shop.shutDown();
-    assert.is((await news(30)).join().includes(OFFLINE), !isOn);
-  }
-});
 
 test.run();

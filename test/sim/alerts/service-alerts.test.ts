@@ -11,6 +11,7 @@ import { FEATURES, REQUIRED_FEATURES } from '../../../src/core/features/control/
 import type { BrokerId } from '../../../src/core/base/ids.ts';
 import { parseSelector } from '../../../src/core/data/model/names.ts';
 import { STALE, writeBody } from '../../support/exporters.ts';
+import { withNewRules } from '../../support/new-rules.ts';
 import { allReady, answerOf } from '../../support/scenes.ts';
 
 const test = suite('alerts about services');
@@ -403,16 +404,18 @@ test('a rule that says `replaces` is sent instead, for the server that its label
   assert.equal(await news(2 * MINUTE), ['ops: Redis 2 on db is down', 'ops: The queue 1 of db fails']);
 });
 
-test('no rule that release 0.4.0 lacks begins while it can lead, because it would end the alerts', async () => {
-  const { cluster, id, alerts } = await watched({}, { readsFormats: [...REQUIRED_FEATURES] });
-  const names = () => Array.from(alerts().rules(), ({ name }) => name);
-  assert.not.ok(names().includes('haproxy-down'));
-  assert.is(names().length, 131, 'a new built-in rule needs the field since');
-  cluster.crash(id);
-  cluster.start(id);
-  await cluster.until('the broker is ready', allReady(cluster));
-  await cluster.until('haproxy-down is listed', () => names().includes('haproxy-down'));
-});
+test(
+  'no rule that the last release lacks begins while it can lead, because it would end the alerts',
+  withNewRules(['haproxy'], async () => {
+    const { cluster, id, alerts } = await watched({}, { readsFormats: [...REQUIRED_FEATURES] });
+    const names = () => Array.from(alerts().rules(), ({ name }) => name);
+    assert.not.ok(names().includes('haproxy-down'));
+    cluster.crash(id);
+    cluster.start(id);
+    await cluster.until('the broker is ready', allReady(cluster));
+    await cluster.until('haproxy-down is listed', () => names().includes('haproxy-down'));
+  }),
+);
 
 const status = (name: string) => `mysql_global_status_${name}`;
 const READ_ONLY = 'mysql_global_variables_read_only';
@@ -513,16 +516,12 @@ test('an exporter that has never read its MySQL raises nothing, and a server tha
 
 test('a MySQL that stopped long before its rule began is told', async () => {
   const db: Page = { mysql_up: 1 };
-  const { news, cluster, id } = await watched(
-    { 'db-1': db },
-    { readsFormats: FEATURES.slice(0, FEATURES.indexOf('release-0.4')) },
-  );
+  const { news, alerts, ask } = await watched({ 'db-1': db });
+  await ask(alerts().putRule('mysql-down', { off: true }, undefined));
   await news(MINUTE);
   db['mysql_up'] = 0;
   assert.equal(await news(20 * MINUTE), []);
-  cluster.crash(id);
-  cluster.start(id);
-  await cluster.until('the broker is ready', allReady(cluster));
+  await ask(alerts().putRule('mysql-down', { off: false }, undefined));
   assert.equal(await news(3 * MINUTE), ['ops: MySQL on db-1 is down']);
 });
 
@@ -533,37 +532,40 @@ const backend = (proxy: string, up: number): Page => ({
   [`haproxy_server_status{proxy=${proxy},server=app,state=DOWN}`]: 1 - up,
 });
 
-test('an upgrade pages nobody for what was down before it, but for each later failure', async () => {
-  const web: Page = { memcached_up: 1, mongodb_up: 0, pgbouncer_up: 1, ...backend('old', 0), ...backend('shop', 1) };
-  const readsFormats = FEATURES.slice(0, FEATURES.indexOf('release-0.5'));
-  const { news, cluster, id } = await watched({ 'web:9000': web }, { readsFormats });
-  async function restart() {
-    cluster.crash(id);
-    cluster.start(id);
-    await cluster.until('the broker is ready', allReady(cluster));
-  }
-  await news(EVERY_MS);
-  web['memcached_up'] = 0;
-  assert.equal(await news(MINUTE), []);
+test(
+  'an upgrade pages nobody for what was down before it, but for each later failure',
+  withNewRules(['haproxy', 'memcached', 'mongodb', 'pgbouncer'], async () => {
+    const web: Page = { memcached_up: 1, mongodb_up: 0, pgbouncer_up: 1, ...backend('old', 0), ...backend('shop', 1) };
+    const readsFormats = [...REQUIRED_FEATURES];
+    const { news, cluster, id } = await watched({ 'web:9000': web }, { readsFormats });
+    async function restart() {
+      cluster.crash(id);
+      cluster.start(id);
+      await cluster.until('the broker is ready', allReady(cluster));
+    }
+    await news(EVERY_MS);
+    web['memcached_up'] = 0;
+    assert.equal(await news(MINUTE), []);
 
-  await restart();
-  Object.assign(web, { pgbouncer_up: 0 }, backend('shop', 0));
-  assert.equal(await news(4 * MINUTE), [
-    'ops: HAProxy on web:9000 cannot reach its backend shop',
-    'ops: PgBouncer on web:9000 is down',
-  ]);
+    await restart();
+    Object.assign(web, { pgbouncer_up: 0 }, backend('shop', 0));
+    assert.equal(await news(4 * MINUTE), [
+      'ops: HAProxy on web:9000 cannot reach its backend shop',
+      'ops: PgBouncer on web:9000 is down',
+    ]);
 
-  web['memcached_up'] = 1;
-  await news(2 * EVERY_MS);
-  web['memcached_up'] = 0;
-  await restart();
-  assert.equal(await news(2 * MINUTE), ['ops: Memcached on web:9000 is down']);
+    web['memcached_up'] = 1;
+    await news(2 * EVERY_MS);
+    web['memcached_up'] = 0;
+    await restart();
+    assert.equal(await news(2 * MINUTE), ['ops: Memcached on web:9000 is down']);
 
-  web['mongodb_up'] = 1;
-  await news(2 * EVERY_MS);
-  web['mongodb_up'] = 0;
-  assert.equal(await news(MINUTE), ['ops: MongoDB on web:9000 is down']);
-});
+    web['mongodb_up'] = 1;
+    await news(2 * EVERY_MS);
+    web['mongodb_up'] = 0;
+    assert.equal(await news(MINUTE), ['ops: MongoDB on web:9000 is down']);
+  }),
+);
 
 test('a server that is back, but refuses its work, is told without waiting for the range of that rule', async () => {
   const db: Page = { 'redis_up{port=6379}': 0 };

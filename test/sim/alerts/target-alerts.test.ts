@@ -8,10 +8,11 @@ import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
 import { RunningTarget } from '../../../src/actors/agent/watch/scrape/running-target.ts';
 import type { SendMessage } from '../../../src/actors/alerts/send/send-message.ts';
 import { parseRuleFile } from '../../../src/cli/manage/alerts/rule-file.ts';
-import { FEATURES } from '../../../src/core/features/control/features.ts';
+import { FEATURES, REQUIRED_FEATURES } from '../../../src/core/features/control/features.ts';
 import type { BrokerId } from '../../../src/core/base/ids.ts';
 import { prometheus, vedette } from '../../../src/core/data/proto/proto.ts';
 import { ServiceDown } from '../../../src/core/host/services/scrape-error.ts';
+import { withNewRules } from '../../support/new-rules.ts';
 import { allReady, answerOf, startAgent } from '../../support/scenes.ts';
 import { CALL } from '../../support/calls.ts';
 
@@ -352,61 +353,61 @@ test('a rule about offline hosts with the label `*` also watches hosts without t
   assert.match((await news(2 * MINUTE)).join(), 'shop is gone');
 });
 
-test('a found Caddy that stops has `up` 0, and is one message before, during and after the upgrade', async () => {
-  const { cluster, id, news, restart, put } = await watched(
-    { ops: {} },
-    FEATURES.slice(0, FEATURES.indexOf('release-0.5')),
-  );
-  let isUp = true;
-  startAgent(cluster, 'web', 0, 15_000);
-  const target = new RunningTarget(
-    {
-      key: 'caddy',
-      job: 'caddy',
-      url: 'caddy',
-      isLoopback: true,
-      labels: { instance: 'web', job: 'caddy', port: '2019' },
-      discoveredLabels: {},
-      intervalMs: EVERY_MS,
-      timeoutMs: EVERY_MS,
-      namesError: true,
-      async *read() {
-        if (!isUp) throw new ServiceDown('caddy', new Error('it does not listen'), ['caddy_up']);
-        yield 'caddy_up 1\n';
+test(
+  'a found Caddy that stops has `up` 0, and is one message before, during and after the upgrade',
+  withNewRules(['caddy'], async () => {
+    const { cluster, id, news, restart, put } = await watched({ ops: {} }, [...REQUIRED_FEATURES]);
+    let isUp = true;
+    startAgent(cluster, 'web', 0, 15_000);
+    const target = new RunningTarget(
+      {
+        key: 'caddy',
+        job: 'caddy',
+        url: 'caddy',
+        isLoopback: true,
+        labels: { instance: 'web', job: 'caddy', port: '2019' },
+        discoveredLabels: {},
+        intervalMs: EVERY_MS,
+        timeoutMs: EVERY_MS,
+        namesError: true,
+        async *read() {
+          if (!isUp) throw new ServiceDown('caddy', new Error('it does not listen'), ['caddy_up']);
+          yield 'caddy_up 1\n';
+        },
       },
-    },
-    {
-      clock: cluster.clock,
-      warn() {},
-      signal: new AbortController().signal,
-      record(_, bodies) {
-        for (const body of bodies)
-          cluster
-            .broker(id)
-            .service.write({ body, format: vedette.v1.WriteFormat.REMOTE_WRITE_2 }, CALL)
-            .catch(() => {});
+      {
+        clock: cluster.clock,
+        warn() {},
+        signal: new AbortController().signal,
+        record(_, bodies) {
+          for (const body of bodies)
+            cluster
+              .broker(id)
+              .service.write({ body, format: vedette.v1.WriteFormat.REMOTE_WRITE_2 }, CALL)
+              .catch(() => {});
+        },
       },
-    },
-  );
-  async function newsWhile(state: 'up' | 'down', ms = 1.5 * MINUTE): Promise<string> {
-    isUp = state === 'up';
-    return (await news(ms)).join('\n');
-  }
-  const SCRAPE = /^ops: A scrape of web fails [^+\n]*$/;
-  await newsWhile('up', MINUTE);
-  assert.match(await newsWhile('down'), SCRAPE);
-  await restart();
-  assert.is(await newsWhile('down', 2 * MINUTE), '');
-  assert.match(await newsWhile('up'), /^ops: over: A scrape[^+\n]*$/);
-  assert.equal([await newsWhile('down', EVERY_MS), await newsWhile('up', 3 * MINUTE)], ['', '']);
-  assert.is(await newsWhile('down'), 'ops: Caddy on web is down');
-  assert.is(await newsWhile('up'), 'ops: over: Caddy on web is down');
-  await put('caddy-down', { metric: 'caddy_up{port=2020}' });
-  assert.match(await newsWhile('down'), SCRAPE);
-  await newsWhile('up');
-  await put('caddy-down', { off: true });
-  assert.match(await newsWhile('down'), SCRAPE);
-  target.stop();
-});
+    );
+    async function newsWhile(state: 'up' | 'down', ms = 1.5 * MINUTE): Promise<string> {
+      isUp = state === 'up';
+      return (await news(ms)).join('\n');
+    }
+    const SCRAPE = /^ops: A scrape of web fails [^+\n]*$/;
+    await newsWhile('up', MINUTE);
+    assert.match(await newsWhile('down'), SCRAPE);
+    await restart();
+    assert.is(await newsWhile('down', 2 * MINUTE), '');
+    assert.match(await newsWhile('up'), /^ops: over: A scrape[^+\n]*$/);
+    assert.equal([await newsWhile('down', EVERY_MS), await newsWhile('up', 3 * MINUTE)], ['', '']);
+    assert.is(await newsWhile('down'), 'ops: Caddy on web is down');
+    assert.is(await newsWhile('up'), 'ops: over: Caddy on web is down');
+    await put('caddy-down', { metric: 'caddy_up{port=2020}' });
+    assert.match(await newsWhile('down'), SCRAPE);
+    await newsWhile('up');
+    await put('caddy-down', { off: true });
+    assert.match(await newsWhile('down'), SCRAPE);
+    target.stop();
+  }),
+);
 
 test.run();

@@ -11,11 +11,9 @@ import { limits } from '../../../src/core/base/limits.ts';
 Object.assign(limits.access, { loginsPerPerson: 4, linkMs: 20_000, keepExpiredMs: 120_000 });
 Object.assign(limits.access.logins, { max: 6 });
 Object.assign(limits.access.audit, { changes: 3, logins: 3, acknowledgements: 2 });
-const { createWorld } = await import('../../../scenarios/engine/world/create-world.ts');
-const { accessRoutes } = await import('../../../src/actors/cluster/access/access-routes.ts');
 const { createGate } = await import('../../../src/actors/transports/access.ts');
 const { createAuditLog } = await import('../../../src/core/features/control/audit-log.ts');
-const { allReady, answerOf, started } = await import('../../support/scenes.ts');
+const { answerOf, started } = await import('../../support/scenes.ts');
 
 const ONE = 'broker-1' as BrokerId;
 const accessOf = (world: World, at = 0) => world.broker(world.ids[at % world.ids.length] ?? ONE).access;
@@ -124,26 +122,6 @@ test('many requests cause one write, and every broker then knows the last use', 
   for (let request = 0; request < 100; request++) await admit(world, token).then(() => world.advance(200));
   assert.equal(accessOf(world).tokens.index() - before, 1);
   assert.ok((accessOf(world, 2).tokens.list()[0]?.lastUsedMs ?? 0) >= began);
-});
-
-test('a dashboard of release 0.2.0 gets no token that it would misread', async () => {
-  const world = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1 });
-  world.start(ONE);
-  await world.until('it is ready', allReady(world));
-  await create(world, { role: 'admin', name: 'plain' });
-  await create(world, { role: 'operator', name: 'operator' });
-  await create(world, { role: 'admin', name: 'expiring', expires: '1d' });
-  await logIn(world, 'login');
-
-  async function known(query: string) {
-    const route = accessRoutes(accessOf(world), world.clock).find(({ path }) => path === '/api/v1/tokens/known');
-    const answer = route?.handle({ params: {}, query: new URLSearchParams(query), headers: {}, body: undefined });
-    return (await answerOf(world, 'the hashes', answer as Promise<Json<'KnownTokens'>>)).tokens
-      .map(({ name }) => name)
-      .sort();
-  }
-  for (const query of ['', 'version=old', 'version=old&long=true']) assert.deepEqual(await known(query), ['plain']);
-  assert.deepEqual(await known('people=true'), ['expiring', 'login', 'operator', 'plain']);
 });
 
 test('acknowledgements push no change out of the audit log', async () => {

@@ -10,7 +10,6 @@ import type { Json } from '../../../src/actors/base/api/table/json.ts';
 import { poolOf } from '../../support/listed-pool.ts';
 import { clusterRoutes, type FetchJson } from '../../../src/actors/dashboard/cluster-routes.ts';
 import { serviceRoutes } from '../../../src/actors/features/services/service-routes.ts';
-import { FEATURES } from '../../../src/core/features/control/features.ts';
 import { describeError } from '../../../src/core/base/errors.ts';
 import type { BrokerId } from '../../../src/core/base/ids.ts';
 import type { HostService } from '../../../src/core/data/model/host-service.ts';
@@ -20,9 +19,9 @@ const test = suite('dismissing and forgetting services');
 const REDIS: HostService = { name: 'redis', port: 6379, state: 'found' };
 const redisOn = (host: string) => ({ host, name: 'redis', port: 6379 });
 
-async function started(brokers: number, readsFormats = [...FEATURES]): Promise<World> {
+async function started(brokers: number): Promise<World> {
   const cluster = createWorld({ brokers, shards: 1, replicas: brokers, seed: 1, startMs: 1_700_000_000_000 });
-  for (const id of cluster.ids) cluster.start(id, { readsFormats });
+  for (const id of cluster.ids) cluster.start(id);
   await cluster.until('all brokers are ready', allReady(cluster));
   return cluster;
 }
@@ -79,13 +78,6 @@ test('a dashboard asks the next broker if one lacks the route', async () => {
   const request = { params: {}, query: new URLSearchParams(), headers: {}, body: undefined };
   const answer = await answerOf(cluster, 'the dashboard', Promise.resolve(route?.handle(request)));
   assert.match(JSON.stringify(answer), '"complete":true');
-});
-
-test('a dismissal waits for its format', async () => {
-  const cluster = await started(1, FEATURES.slice(0, FEATURES.indexOf('release-0.5')));
-  startHost(cluster, 'db-1');
-  await cluster.advance(10_000);
-  assert.match(await dismiss(cluster, ['db-1']), 'the format "release-0.5" is off');
 });
 
 test('an agent at another broker forgets a service with its dismissal, or the user learns why not', async () => {

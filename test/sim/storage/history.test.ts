@@ -251,10 +251,11 @@ test('the rates of hosts add up across files and memory, even if one of them end
   assert.ok(Math.abs((series?.[0]?.values?.[0] ?? 0) - 2) < 0.01, `${series?.[0]?.values?.[0]}`);
 });
 
-test('files with many series grow only once the new formats are on, and all replicas end them alike', async () => {
-  Object.assign(limits.history, { partValuesMin: 1, partValuesMax: 4_000, partSeriesValues: 2_000 });
+test('files with many series grow, and all replicas end them alike', async () => {
+  Object.assign(limits.history, { partValuesMin: 1, partValuesMax: 4_000 });
   const longest: number[] = [];
-  for (const holdsFormats of [true, false]) {
+  for (const partSeriesValues of [0, 2_000]) {
+    Object.assign(limits.history, { partSeriesValues });
     const cluster = createWorld({
       brokers: 3,
       shards: 2,
@@ -263,7 +264,7 @@ test('files with many series grow only once the new formats are on, and all repl
       startMs: START + MINUTE,
       history: true,
     });
-    for (const broker of cluster.ids) cluster.start(broker, { holdsFormats });
+    for (const broker of cluster.ids) cluster.start(broker);
     await cluster.until('all are ready', () => cluster.ids.every((each) => cluster.broker(each).health().ready));
     for (let hour = 14; hour > 0; hour--) await send(cluster, START - hour * HOUR, START - (hour - 1) * HOUR, []);
     await cluster.advance(5_000);
@@ -271,8 +272,8 @@ test('files with many series grow only once the new formats are on, and all repl
     assert.equal(others, [parts, parts]);
     longest.push(Math.max(...parts.map(({ fromMs, toMs }) => toMs - fromMs)));
   }
-  const [heldMs = 0, grownMs = 0] = longest;
-  assert.ok(heldMs > 0 && grownMs >= 1.5 * heldMs, longest.join());
+  const [plainMs = 0, grownMs = 0] = longest;
+  assert.ok(plainMs > 0 && grownMs >= 1.5 * plainMs, longest.join());
 });
 
 test('a broker that replaces a lost one also takes over the history', async () => {

@@ -285,14 +285,9 @@ test("the words of a plugin call nobody, but those of a user's rule do", () => {
   assert.is(slackText(text, '', [{ ...ALERT, annotations: { summary: '<!here>' } }]), '<!here>');
 });
 
-test("PagerDuty's details may be nested, once all brokers can read that", () => {
+test("PagerDuty's details may be nested", () => {
   const config = { routing_key: 'k', details: { a: { b: ['{{ .Status }}'] } } };
   assert.match(messageOf('pagerduty_configs', config).body, '"a":{"b":["firing"]}');
-  const file = read(`${ROUTE}receivers: [{ name: ops, pagerduty_configs: [${JSON.stringify(config)}] }]`);
-  assert.is(
-    receiverKind.formats?.(parseReceiver(file.alertmanager?.integrations[0]?.body)).at(-1)?.feature,
-    'release-0.5',
-  );
 });
 
 test('templates, time intervals and the file itself have limits', () => {

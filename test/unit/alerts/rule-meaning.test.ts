@@ -7,20 +7,17 @@ import { planFor } from '../../../src/actors/features/provisioning/plan-changes.
 import { parseRuleFile } from '../../../src/cli/manage/alerts/rule-file.ts';
 import { builtInRules } from '../../../src/core/alerts/rules/built-in.ts';
 import { NO_TIES, tiesOf } from '../../../src/core/alerts/inhibitions/ties.ts';
-import { ruleKind } from '../../../src/core/alerts/kinds.ts';
 import { isServiceDown } from '../../../src/core/alerts/rules/meaning.ts';
 import { replacementOf } from '../../../src/core/alerts/rules/replacement.ts';
 import { ruleJson } from '../../../src/core/alerts/rules/rule.ts';
 import { readRule, storedRule, writtenRule } from '../../../src/core/alerts/rules/stored-rule.ts';
 import type { Check } from '../../../src/core/features/checks/check.ts';
 import { undecided, type Verdict } from '../../../src/core/features/checks/vote.ts';
-import type { Feature } from '../../../src/core/features/control/features.ts';
 import { parseRecordingRule } from '../../../src/core/alerts/rules/recording-rule.ts';
 import { WHOLE_COPIES } from '../../compatibility/whole-copies.ts';
 
 const test = suite('the meaning of rules');
 const allOn = () => true;
-const asRelease04 = (feature: Feature) => feature !== 'release-0.5';
 const replaced = (rule: object) => replacementOf(writtenRule('mine', rule))?.rules.join() ?? '';
 const fromCluster = (name: string) => ({ name, file: 'kubernetes#team/rules' });
 
@@ -66,10 +63,9 @@ test('a rule that only mentions the metric replaces nothing', () => {
   for (const rule of builtInRules.values()) assert.is(replacementOf(rule), null, rule.name);
 });
 
-test('replaces names any built-in rule, needs the new format, and survives GET and PUT', () => {
+test('replaces names any built-in rule, and survives GET and PUT', () => {
   const rule = writtenRule('mine', { promql: 'free < 1', replaces: ['disk-full'] });
-  assert.is(replaced(ruleJson(readRule('mine', storedRule(rule, allOn)))), 'disk-full');
-  assert.equal(ruleKind.formats?.(rule), [{ feature: 'release-0.5', field: 'replaces' }]);
+  assert.is(replaced(ruleJson(readRule('mine', storedRule(rule)))), 'disk-full');
   assert.throws(() => replaced({ promql: 'a', replaces: ['disk-ful'] }), /"disk-ful".*did you mean.*disk-full/);
   assert.throws(() => replaced({ promql: 'a', means: 'sad' }), /means is "sad"; it must be one of down/);
 });
@@ -86,7 +82,7 @@ test('a file may declare a meaning, and applying a file of Prometheus again keep
 
 test('a narrowed built-in rule keeps its meaning, and a namesake or a copy gets none', () => {
   const narrowed = writtenRule('mysql-down', { metric: 'mysql_up{port=3306}' });
-  for (const has of [allOn, asRelease04]) assert.ok(isServiceDown(readRule('mysql-down', storedRule(narrowed, has))));
+  assert.ok(isServiceDown(readRule('mysql-down', storedRule(narrowed))));
   assert.ok(writtenRule('redis-refuses-writes', { promql: 'redis_refusing_writes{port="1"}' }).isBuiltIn);
   assert.not(writtenRule('mysql-down', { metric: 'queue_length', threshold: 5 }).isBuiltIn);
   assert.not(writtenRule('mysql-down', { when: 'above' }).isBuiltIn);
@@ -99,10 +95,8 @@ test('a narrowed built-in rule keeps its meaning, and a namesake or a copy gets 
 test('each built-in rule that is read, switched off and put again is stored as this change', () => {
   for (const [name, usual] of builtInRules) {
     const rule = writtenRule(name, { ...ruleJson(usual), off: true });
-    assert.equal(storedRule(rule, allOn), { changes: { off: true } });
+    assert.equal(storedRule(rule), { changes: { off: true } });
     assert.equal(readRule(name, { changes: { off: true } }), { ...usual, off: true });
-    assert.equal(readRule(name, storedRule(rule, asRelease04)), rule);
-    assert.not(ruleKind.formats?.(rule).some(({ feature }) => feature === 'release-0.5'));
   }
 });
 
@@ -114,17 +108,15 @@ test('the whole copies of all releases keep their values and their meaning, also
     assert.is(rule.promql, usual?.promql);
     // The query of 0.3.0 becomes today's, and so does its message.
     const renewed = release === '0.3.0' ? { promql: usual?.promql, message: usual?.message } : {};
-    assert.equal(storedRule(rule, asRelease04), { ...copy, ...renewed });
-    const changes = storedRule(rule, allOn);
+    assert.equal(ruleJson(rule), { severity: 'warning', ...copy, ...renewed });
+    const changes = storedRule(rule);
     assert.equal(Object.keys(changes), ['changes']);
     assert.equal(readRule(copy.name, changes), rule);
   }
 });
 
 test('a new built-in rule waits for a format that no release has', () => {
-  const formats = [null, 'release-0.4', 'release-0.5'];
-  const released = [...builtInRules.values()].filter(({ since }) => formats.includes(since));
-  assert.is(released.length, 219);
+  assert.is([...builtInRules.values()].filter(({ since }) => since === null).length, 220);
 });
 
 test('a rule from a PrometheusRule hides nothing', () => {

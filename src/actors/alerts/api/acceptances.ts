@@ -18,7 +18,6 @@ import { SHARD_MISSING } from '../../../core/alerts/judge/verdict.ts';
 import { failedPrecondition, hasCode, unavailable, VedetteError } from '../../../core/base/errors.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
-import { needsFormat } from '../../../core/features/control/features.ts';
 import type { Json } from '../../base/api/table/json.ts';
 import type { Alerts } from '../alerts.ts';
 import type { AlertContext } from '../context.ts';
@@ -48,7 +47,6 @@ function whyNever({ rule: name, host }: AgreedAlert, rule: Rule | undefined): st
 function whyNoParts({ state }: AgreedAlert, { about }: Rule): string {
   const reasons = [
     ...(about === 'unit' ? ['Only a job can be normal when it fails: a oneshot unit, or one that a timer starts'] : []),
-    'Agents before 0.6.0 do not report that: upgrade the agent',
     ...(state === 'ended' ? ['If its samples are gone, accept the next such alert'] : []),
   ];
   return `no samples say what exactly is wrong. ${reasons.join('. ')}. ${SILENCE}`;
@@ -109,7 +107,6 @@ export function createAcceptances(ports: AlertContext): Alerts['acceptances'] {
   async function whatToAccept(alert: AgreedAlert): Promise<Pick<Acceptance, 'parts' | 'what'>> {
     const rule = ports.rules().get(alert.rule);
     if (!rule?.parts) throw refusal(whyNever(alert, rule));
-    if (!ports.hasFeature('release-0.6')) throw needsFormat('release-0.6', 'id', 'accepting an alert');
     const isOfCheck = isBuiltInMetric(rule.metric);
     if (!isOfCheck && alert.subject === alert.host)
       throw refusal(`it stands for all of ${alert.host}. That needs a current agent, and "each: series" in its rule`);

@@ -97,8 +97,7 @@ export function createExplainer(ports: AlertContext, chains: Waits): Explainer {
       );
       const explanation = wholeExplanation(ports, task, answer, waits);
       if (explanation !== null) {
-        const saved = { ...explanationToProto(explanation), ...(!ports.hasFeature('release-0.5') && { cause: null }) };
-        unrecorded.push({ task, explained: { id: alertId(alert), explanation: saved } });
+        unrecorded.push({ task, explained: { id: alertId(alert), explanation: explanationToProto(explanation) } });
         void recordAll();
       } else if (answer.complete === true) task.state = 'done';
       else fail(task);

@@ -2,11 +2,10 @@
 //
 // Invariant: the changes of a broker wait in one queue, with those that record alerts. So only a few calls may be in it, and none waits.
 import type { ControlState } from '../../../core/features/control/control-state.ts';
-import type { Feature } from '../../../core/features/control/features.ts';
 import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
 import { type Millis, parseHostId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
-import { lastLines, NEW_FAILURES, plainText } from '../../../core/host/log-lines/lines.ts';
+import { lastLines, plainText } from '../../../core/host/log-lines/lines.ts';
 import type { vedette } from '../../../core/data/proto/proto.ts';
 import { createSpareRoom, withSpare } from '../../../core/data/cluster/spare-room.ts';
 import { hostCheck } from '../../cluster/access/tokens.ts';
@@ -15,7 +14,6 @@ import type { AlertContext } from '../context.ts';
 
 export interface LogLineIntakePorts extends Pick<AlertContext, 'change' | 'caughtUp' | 'tokenHosts' | 'clock'> {
   readonly state: Pick<ControlState, 'excerpts'>;
-  readonly features: () => ReadonlySet<Feature>;
 }
 
 const { perHostMax, max, callGapMs, callsAtOnce } = limits.logLines;
@@ -66,9 +64,7 @@ export function createLogLineIntake(ports: LogLineIntakePorts): MonitorService['
     if (calledAt.has(hostId) || busy.has(sender) || busy.size >= callsAtOnce)
       throw new VedetteError('RESOURCE_EXHAUSTED', 'too many log lines arrive at once', { retryAfterMs: callGapMs });
     calledAt.set(hostId, now);
-    // An older broker would give these lines to other alerts.
-    const isAgreed = (unit: string) => !unit.startsWith(NEW_FAILURES) || ports.features().has('release-0.5');
-    const sent = excerpts.map(checked).filter(({ unit }) => isAgreed(unit));
+    const sent = excerpts.map(checked);
     busy.add(sender);
     return store(hostId, sent).finally(() => busy.delete(sender));
   };

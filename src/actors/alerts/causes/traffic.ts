@@ -15,7 +15,7 @@ export function followTraffic(ports: AlertContext): Polling & { readonly current
 
   /** Resolves to the pause before the next reading. */
   async function read(signal: AbortSignal): Promise<Millis> {
-    if (!ports.isLeading() || !ports.hasFeature('release-0.5')) return everyMs;
+    if (!ports.isLeading()) return everyMs;
     // Only an agent reports these.
     const agents = [...ports.list.hosts().values()].filter(({ addresses, kernel }) => addresses ?? kernel).length;
     if (agents === 0) return everyMs;

@@ -22,8 +22,6 @@ export interface ApplyPorts {
   readonly excuses: Excuses;
   readonly evidence: Evidence;
   readonly plannedHold?: PlannedHold;
-  /** True with the format `release-0.6`. */
-  readonly recordsHolds?: () => boolean;
   readonly clock: Clock;
   /** False when this broker has stopped evaluating. */
   readonly isActive: () => boolean;
@@ -55,9 +53,8 @@ function* apply(ports: ApplyPorts, rule: Rule, pass: Pass): Work<{ claims: Claim
   const alertOf = (subject: string) => ports.alertOf(alertKey({ rule: rule.name, subject }));
   const outcome = { claims: [] as Claim[], problem: reading.problem };
   const withoutValue = new Set(ports.alertsOf(rule));
-  const isRecorded = ports.recordsHolds?.() === true;
   // These holds may cover a whole fleet, so only some of their alerts begin.
-  let room = isRecorded ? limits.alerts.holds.perRuleMax : 0;
+  let room: number = limits.alerts.holds.perRuleMax;
   for (const { facts } of withoutValue) if (facts.hold !== undefined && facts.firedMs === 0) room--;
 
   /** The reading holds a finding only if it holds all its failing series. */
@@ -73,7 +70,7 @@ function* apply(ports: ApplyPorts, rule: Rule, pass: Pass): Work<{ claims: Claim
     const { host, subject } = alert.facts;
     const facts = phase === 'inactive' ? { host, subject, beganMs: moment.now } : alert.facts;
     const planned = ports.plannedHold?.(rule, facts, phase === 'inactive' ? 0 : heldMs);
-    const hold = holdAlert(alert, holdsOf(finding).concat(planned ?? []), isRecorded);
+    const hold = holdAlert(alert, holdsOf(finding).concat(planned ?? []));
     return hold !== undefined && hold.untilMs > moment.now ? { ...hold, leftMs: hold.untilMs - moment.now } : undefined;
   }
 

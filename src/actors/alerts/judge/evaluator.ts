@@ -50,14 +50,10 @@ import {
 
 export interface EvaluatorPorts
   extends WatchPorts,
-    Pick<ApplyPorts, 'excuses' | 'evidence' | 'plannedHold' | 'recordsHolds'>,
+    Pick<ApplyPorts, 'excuses' | 'evidence' | 'plannedHold'>,
     Pick<AlertContext, 'isLeading' | 'rules' | 'tokenHosts' | 'recorded' | 'record' | 'warn'> {
   readonly readings: Pick<Readings, 'read' | 'refresh'> & Partial<Pick<Readings, 'neededRules'>>;
   readonly router: () => Router;
-  /** True with the format `release-0.5`. */
-  readonly recordsUnknown?: () => boolean;
-  /** True with the format `release-0.6`. */
-  readonly recordsOutages?: () => boolean;
   /** True if the work of some broker waits. */
   readonly isStrained?: () => boolean;
 }
@@ -131,11 +127,11 @@ function entriesOf(changes: readonly Alert[]): Alert[][] {
   return [...entries, ...large];
 }
 
-const ownFieldsOf = ({ facts, failing, unknown }: WatchedAlert, state: Alert['state'], ports: EvaluatorPorts) => ({
+const ownFieldsOf = ({ facts, failing, unknown }: WatchedAlert, state: Alert['state']) => ({
   state,
   series: failing.marks(),
   ...facts,
-  ...(unknown !== '' && ports.recordsUnknown?.() && { unknown }),
+  ...(unknown !== '' && { unknown }),
 });
 
 /** If this fails, the next round finds the same differences. */
@@ -269,10 +265,10 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
       const state = stateOf(phaseOfAlert(alert));
       if (state === 'ended' && before === undefined) return forget(alert);
       isAnyWaiting ||= isWaiting(state);
-      const ofOutage = ports.recordsOutages?.() ? outageFieldsOf(alert.facts, before) : {};
+      const ofOutage = outageFieldsOf(alert.facts, before);
       if (ofOutage.worseMs !== before?.worseMs) renewText(alert);
       const routing = router.fieldsOf(alert.facts, state, before);
-      const change: Alert = { ...ownFieldsOf(alert, state, ports), ...routing, ...ofOutage };
+      const change: Alert = { ...ownFieldsOf(alert, state), ...routing, ...ofOutage };
       if (before !== undefined && !differs(before, change)) {
         const isRefreshed = isOutdated(before, change, at - alert.savedAt);
         if (!isRefreshed || ++refreshes > prometheus.refreshesMax) return;

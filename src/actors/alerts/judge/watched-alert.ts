@@ -116,14 +116,14 @@ export function sendVerdict(alert: WatchedAlert, verdict: Verdict, { at, interva
 }
 
 /** Notes the longest of these holds in the facts. Only a planned change may put its deadline off, so a new leader keeps the others. */
-export function holdAlert(alert: WatchedAlert, holds: readonly Hold[], isRecorded: boolean): Hold | undefined {
+export function holdAlert(alert: WatchedAlert, holds: readonly Hold[]): Hold | undefined {
   const { hold: last, ...facts } = alert.facts;
   const former = phaseOfAlert(alert) === 'pending' ? last : undefined;
   const kept = (one: Hold): Hold =>
     one.kind !== 'planned' && one.text === former?.text && former.untilMs < one.untilMs ? former : one;
   const [hold] = holds.map(kept).sort((a, b) => b.untilMs - a.untilMs);
   const noted = hold ?? (former?.kind === 'planned' ? { ...former, untilMs: 0 } : undefined);
-  alert.facts = { ...facts, ...(noted && isRecorded && { hold: noted }) };
+  alert.facts = { ...facts, ...(noted && { hold: noted }) };
   return hold;
 }
 

@@ -84,9 +84,7 @@ export function holdEarlierTroubles(ports: EarlierPorts): (rule: Rule, reading: 
   return async (rule, reading) => {
     const upgradedMs = rule.service !== '' && rule.since !== null ? state.upgradedAt(rule.since) : undefined;
     if (upgradedMs === undefined) return reading;
-    // Release 0.5.0 has not listed these troubles, so their day begins when they are first shown.
-    const shownMs = state.features.has('release-0.6') ? (state.upgradedAt('release-0.6') ?? 0) : clock.now();
-    const untilMs = Math.round(Math.max(upgradedMs, shownMs) + limits.alerts.holds.maxMs);
+    const untilMs = Math.round(upgradedMs + limits.alerts.holds.maxMs);
     if (clock.now() >= untilMs) return reading;
     // After a gap, only the history knows what has happened. Another broker may have led meanwhile.
     if ([...(known.get(rule)?.values() ?? [])].some((atMs) => clock.now() - atMs > gapMs)) known.delete(rule);

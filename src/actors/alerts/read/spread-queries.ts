@@ -15,8 +15,6 @@ type Aggregate = MonitorService['aggregate'];
 
 export interface SpreadPorts {
   readonly directory: Pick<Directory, 'brokers' | 'client'>;
-  /** False while a broker may be too old to understand all of a request. */
-  readonly isUpgraded: () => boolean;
   readonly clock: Clock;
 }
 
@@ -26,14 +24,14 @@ const BROKERS_MIN = 6;
 const KEEP_MS: Millis = 5 * 60_000;
 const { attemptMs } = limits.queries;
 
-export function spreadAggregates(gatherHere: Aggregate, { directory, isUpgraded, clock }: SpreadPorts): Aggregate {
+export function spreadAggregates(gatherHere: Aggregate, { directory, clock }: SpreadPorts): Aggregate {
   const keptUntil = new Map<string, Millis>();
   let turn = 0;
 
   /** Null if this broker should gather the metric. */
   function clientFor(metric: string): MonitorClient | null {
     const { brokers } = directory;
-    if (brokers.length < BROKERS_MIN || !isUpgraded()) return null;
+    if (brokers.length < BROKERS_MIN) return null;
     for (const [kept, until] of keptUntil) if (until <= clock.monotonic()) keptUntil.delete(kept);
     const broker = brokers[turn++ % brokers.length];
     return broker?.state === 'up' && !keptUntil.has(metric) ? directory.client(broker.id) : null;

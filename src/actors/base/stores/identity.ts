@@ -80,11 +80,9 @@ export type StartMode =
   /** An existing directory is to be recovered. */
   | { readonly mode: 'recover' };
 
-const FORMAT = 2;
-/** Used once a recovery has begun, so that older versions refuse the file: they would take the cluster for the old one. */
-const FORMAT_RECOVERED = 3;
-/** Used once a feature is on, so that release 0.1.0 refuses the directory before it takes the new formats for damage. */
-const FORMAT_WITH_FEATURES = 4;
+const FORMAT = 4;
+/** Earlier formats only lack fields. */
+const OLDEST_FORMAT = 2;
 
 /** The contents of the file. `formerly`, `recovering` and `features` may be missing in it. `membersAt` is the index of the member list. */
 interface Stored {
@@ -289,9 +287,8 @@ function withAddresses({ founding: before, memberList, ...identity }: Identity, 
 
 function storedFrom({ founding, memberList, formerly, ...rest }: Identity): Stored {
   const { members: founders, shards, replicas } = founding;
-  const format = rest.recovering === '' && formerly.length === 0 ? FORMAT : FORMAT_RECOVERED;
   return {
-    format: rest.features.length === 0 ? format : FORMAT_WITH_FEATURES,
+    format: FORMAT,
     ...rest,
     formerly: [...formerly],
     shards,
@@ -345,12 +342,12 @@ function parse(text: string, path: string): Stored {
   }
   const found = isObject(value) ? { formerly: [], recovering: '', features: [], ...value } : {};
   const format = 'format' in found ? found.format : undefined;
-  if (typeof format === 'number' && format < FORMAT)
+  if (typeof format === 'number' && format < OLDEST_FORMAT)
     throw unfit(
       `${path} was written by an earlier version of vedette that is no longer supported: start with an empty directory`,
     );
   const newer = `${path} was written by a newer version of vedette: start that version`;
-  if (typeof format === 'number' && format > FORMAT_WITH_FEATURES) throw unfit(newer);
+  if (typeof format === 'number' && format > FORMAT) throw unfit(newer);
   const unknown = isStored(found) ? found.features.filter((feature) => !isFeature(feature)) : [];
   if (unknown.length > 0) throw unfit(`${newer}. This one cannot read the formats ${unknown.join(', ')}`);
   if (isStored(found)) return found;

@@ -7,7 +7,7 @@ import { changed, fieldsOf, type Route } from '../../base/api/http-route.ts';
 import { documentRoutes } from '../control/document-routes.ts';
 import { completenessOf } from '../control/document-store.ts';
 import type { ClusterAccess } from './cluster-access.ts';
-import { hashOf, isForPeople, tokenKind, type Tokens } from './tokens.ts';
+import { hashOf, tokenKind, type Tokens } from './tokens.ts';
 import { route } from '../../base/api/route.ts';
 
 export function accessRoutes({ tokens, logins, audit, recordLogin }: ClusterAccess, clock: Clock): Route[] {
@@ -22,9 +22,8 @@ export function accessRoutes({ tokens, logins, audit, recordLogin }: ClusterAcce
       return changed(token, `created the token ${token.id}: ${JSON.stringify(body)}`);
     }),
     route('GET /api/v1/tokens/known', async ({ query }) => {
-      // A dashboard of release 0.2.0 does not send `people`. The role `rules` is only for brokers, and older dashboards would fail on it.
-      const known = () =>
-        tokens.all.filter((one) => one.role !== 'rules' && (query.get('people') === 'true' || !isForPeople(one)));
+      // The role `rules` is only for brokers.
+      const known = () => tokens.all.filter((one) => one.role !== 'rules');
       // The ids are enough for a version, because tokens are only added or removed, never changed.
       const versionOf = () =>
         tokens.areLoaded

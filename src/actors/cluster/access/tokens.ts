@@ -86,9 +86,6 @@ export function lifetimeOf(expires: string, maxMs: Millis): Millis {
 /** Names the owner of a token in the audit log. */
 export const ownerOf = ({ role, id, name }: Token): string => `${role} ${id}${name === '' ? '' : ` (${name})`}`;
 
-/** A dashboard of release 0.2.0 must not get such a token: it would never end it, or fail on its role. */
-export const isForPeople = ({ role, expiresMs }: Token): boolean => expiresMs !== undefined || role === 'operator';
-
 const HASH = /^[0-9a-f]{64}$/;
 const isRole = (value: unknown): value is Role => TOKEN_ROLES.some((role) => role === value);
 const isName = (value: unknown): value is string => typeof value === 'string' && value.length <= TOKEN_NAME_LENGTH_MAX;

@@ -5,7 +5,7 @@
 //
 // Each feature is switched by itself. Those that are on stay on, whatever keeps the others off.
 //
-// The required features wait for nobody: a broker turns them on when it starts. Peers of an older release that hold them learn this from its
+// The required features wait for nobody: a broker turns them on when it starts. Peers of the last release that hold them learn this from its
 // hello, and their leader then adds the entry. A broker with --hold-formats refuses to start instead (`checkHold`).
 //
 // Invariants
@@ -65,7 +65,7 @@ export function checkHold(directory: string, stored: Identity | null): void {
   if (REQUIRED_FEATURES.every((feature) => stored.features.includes(feature))) return;
   throw failedPrecondition(
     'hold-formats',
-    `--hold-formats cannot keep the way back open: ${directory} lacks formats of release 0.4.0. This version must turn them on, and releases before 0.4.0 cannot read them. Make a backup and start without the flag, or first let the cluster turn on its formats with 0.4.0 or 0.5.0`,
+    `--hold-formats cannot keep the way back open: ${directory} lacks formats of release 0.6.0. This version must turn them on, and releases before 0.6.0 cannot read them. Make a backup and start without the flag, or first let the cluster turn on its formats with 0.6.0`,
   );
 }
 

@@ -24,7 +24,7 @@ import { createHostTable } from './hosts/host-table.ts';
 import { createJobWatcher } from './hosts/watch-jobs.ts';
 import { createHotWindow } from './window/hot-window.ts';
 import type { WindowBudget } from './window/window-budget.ts';
-import { createProposer, type ProposerPorts } from './proposer.ts';
+import { createProposer } from './proposer.ts';
 import { createChangeRecorder } from './sample-changes.ts';
 import { createSchemaTable } from './schema-table.ts';
 import type { SchemaCache } from './schemas.ts';
@@ -38,10 +38,7 @@ import { LoadMeter } from './load-meter.ts';
 import type { Tick } from './tick.ts';
 import { createStampIndex } from './window/stamp-index.ts';
 
-export interface ShardPorts
-  extends Pick<RecordDropperPorts, 'filedHosts'>,
-    Pick<FigureDeriverPorts, 'filedCounters'>,
-    Pick<ProposerPorts, 'hasLongParts'> {
+export interface ShardPorts extends Pick<RecordDropperPorts, 'filedHosts'>, Pick<FigureDeriverPorts, 'filedCounters'> {
   readonly id: ShardId;
   readonly self: BrokerId;
   /** Creates the Raft group member that applies entries to `machine`. */
@@ -213,7 +210,7 @@ export function createShard(ports: ShardPorts): Shard {
       const { firstIndex } = raft.status;
       schemas.forgetUnused(entry.index, firstIndex);
       stamps.forgetBefore(firstIndex);
-      // This goes by the entry's time even if that is wrong: the records must follow from the log alone, as in version 0.1.0.
+      // This goes by the entry's time even if that is wrong: the records must follow from the log alone.
       for (const host of hosts.drop(decoded.stampMs)) hostStates.close(host);
     }
     applied.next({ ...decoded, hosts: changes });
@@ -353,7 +350,7 @@ export function createShard(ports: ShardPorts): Shard {
       proposer.propose(proposal, done);
     },
     markTime() {
-      // Readers of the log skip an entry without rows and hosts, also in version 0.1.0. So the entry repeats the record of a host.
+      // Readers of the log skip an entry without rows and hosts. So the entry repeats the record of a host.
       const [host] = hosts.records.keys();
       if (serving && host !== undefined) proposer.announce({ host, isRepeated: true });
     },

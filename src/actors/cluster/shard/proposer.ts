@@ -53,8 +53,6 @@ export interface ProposerPorts extends Omit<SampleFilterPorts, 'isLogged'> {
   readonly window: WritableWindow;
   /** True while the files are behind the log. An import then has to wait, or it would fill the log, and live rows would be refused. */
   readonly isFilingBehind: () => boolean;
-  /** See `AppliedEntry`. False until the cluster has the format `release-0.5`. */
-  readonly hasLongParts?: () => boolean;
   readonly schemas: SchemaTable;
   readonly hosts: ReadonlyMap<HostId, HostRecord>;
   readonly clock: Clock;
@@ -234,7 +232,7 @@ export function createProposer(ports: ProposerPorts): Proposer {
       entry.overdue = true;
       tellWaiters(entry, OVERDUE);
     });
-    raft.propose(draft.finish(stamp, ports.hasLongParts?.()), settleTimeoutMs, (outcome) => {
+    raft.propose(draft.finish(stamp), settleTimeoutMs, (outcome) => {
       timeout.cancel();
       finish(entry, outcome);
       if (waiting.length + announcements.size > 0) schedule(true);

@@ -4,7 +4,7 @@
 //   record:    | length (4) | length of the host's id (2) | rows (2) | schema's hash (8) | host's id | times, float64 | values |
 //   samples:   | length (4) | length of the host's id (2) | kind (2) | schema's hash (8) | host's id | times | values | columns, uint16 |
 //
-// The kinds of a record of samples are numbers that `rows` never has. Release 0.1.0 cannot read such records.
+// The kinds of a record of samples are numbers that `rows` never has.
 // Numbers are little-endian. The head includes the series of schemas (schemas.ts) that the reader may not know.
 import type { HostRows, SampleRecord, Schema } from '../../../core/data/model/frame.ts';
 import type { HostId, Millis } from '../../../core/base/ids.ts';

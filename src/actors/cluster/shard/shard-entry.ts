@@ -10,12 +10,10 @@ import { decodeHead, decodeRecords, encodeRecords, recordBytes, sampleRecordByte
 import { changeBytes, changeToProto, namedSchemaToProto, schemaFromProto, usableChange } from './schema-codec.ts';
 import type { SchemaTable } from './schema-table.ts';
 
-const FORMAT = 2;
-/** Only entries that have records of samples get this format, so release 0.1.0 can read all others. */
-const FORMAT_WITH_SAMPLES = 3;
-/** Likewise for entries with a schema as a change, which release 0.2.0 cannot read. They may have samples, too. */
-const FORMAT_WITH_CHANGES = 4;
-/** Likewise for imported samples. */
+/** Formats 2 and 3 only lack kinds of records, so the same code reads them. */
+const OLDEST_FORMAT = 2;
+const FORMAT = 4;
+/** The samples of such an entry are imported. */
 const FORMAT_OF_IMPORT = 5;
 
 /** An entry that the leader is building. */
@@ -26,7 +24,6 @@ export class EntryDraft {
   readonly #hosts = new Map<HostId, vedette.v1.IHostChange>();
   readonly #isLogged: (schema: Pick<Schema, 'hash'>) => boolean;
   #bytes = 0;
-  #hasChanges = false;
   #isImport = false;
 
   /** @param isLogged true if every replica knows this schema, so that it can be the base of a change. */
@@ -76,7 +73,6 @@ export class EntryDraft {
       change === undefined ? namedSchemaToProto(schema) : changeToProto(schema.hash, change),
     );
     this.#bytes += change === undefined ? seriesBytes(schema.series) : changeBytes(change);
-    this.#hasChanges ||= change !== undefined;
   }
 
   /** Replaces an earlier record of the same host in this entry. */
@@ -86,17 +82,15 @@ export class EntryDraft {
     this.#bytes += vedette.v1.HostChange.encode(record).finish().length;
   }
 
-  finish(stampMs: Millis, hasLongParts = false): Uint8Array {
+  finish(stampMs: Millis): Uint8Array {
     const head = vedette.v1.ShardEntry.encode({
       stampMs,
       schemas: [...this.#schemas.values()],
       hosts: [...this.#hosts.values()],
-      longParts: hasLongParts || null,
+      longParts: true,
     }).finish();
     const entry = encodeRecords(head, { rows: this.#rows, samples: this.#samples }, 1);
-    if (this.#isImport) entry[0] = FORMAT_OF_IMPORT;
-    else if (this.#hasChanges) entry[0] = FORMAT_WITH_CHANGES;
-    else entry[0] = this.#samples.length === 0 ? FORMAT : FORMAT_WITH_SAMPLES;
+    entry[0] = this.#isImport ? FORMAT_OF_IMPORT : FORMAT;
     return entry;
   }
 }
@@ -113,8 +107,8 @@ export function decodeEntry(
 ): AppliedEntry {
   const format = payload[0] ?? 0;
   assert(
-    format >= FORMAT && format <= FORMAT_OF_IMPORT,
-    () => `entry ${index} has format ${payload[0]}; this version supports ${FORMAT} to ${FORMAT_OF_IMPORT}`,
+    format >= OLDEST_FORMAT && format <= FORMAT_OF_IMPORT,
+    () => `entry ${index} has format ${payload[0]}; this version supports ${OLDEST_FORMAT} to ${FORMAT_OF_IMPORT}`,
   );
   const { head, rowsOffset } = decodeHead(payload, 1);
   const { stampMs, schemas: included, hosts, longParts } = vedette.v1.ShardEntry.decode(head);

@@ -8,9 +8,7 @@ import {
   hostChangeKind,
   idEndOf,
   type StoredChange,
-  type Verb,
 } from '../../../core/features/annotations/host-change.ts';
-import type { Feature } from '../../../core/features/control/features.ts';
 import { VedetteError } from '../../../core/base/errors.ts';
 import { parseReportedHostId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
@@ -19,11 +17,6 @@ import type { MonitorService } from '../../base/api/monitor-service.ts';
 import { type DocumentPorts, openStore } from '../../cluster/control/document-store.ts';
 
 const { perHostMax, callsAtOnce, retry } = limits.hostChanges;
-const FORMATS: Partial<Record<Verb, Feature>> = {
-  stopped: 'release-0.5',
-  started: 'release-0.6',
-  reloaded: 'release-0.6',
-};
 
 export function createHostChangeIntake(ports: DocumentPorts): MonitorService['sendHostChange'] {
   const store = openStore(hostChangeKind, ports);
@@ -31,8 +24,6 @@ export function createHostChangeIntake(ports: DocumentPorts): MonitorService['se
 
   async function keep(change: StoredChange, key: string): Promise<void> {
     await ports.caughtUp();
-    // A refusal would keep the agent's later changes waiting.
-    if (change.things.some(({ verb }) => FORMATS[verb] && !ports.state.features.has(FORMATS[verb]))) return;
     const idEnd = idEndOf(change, key);
     const own = changesOfHost(ports.state.documents, change.host).filter(([, { kind }]) => kind === change.kind);
     const [same, before] = own.find(([{ name }]) => name.endsWith(idEnd)) ?? [];

@@ -11,7 +11,6 @@ const DOCUMENTS = 16;
 const dismissalKind: StoredKind<{ readonly dismissals: readonly Dismissal[] }> = {
   name: 'dismissal',
   read: (_, stored) => stored as { dismissals: Dismissal[] },
-  formats: () => [{ feature: 'release-0.5', field: 'services', what: 'a dismissal' }],
 };
 
 export function openDismissals(ports: DocumentPorts) {

@@ -59,13 +59,12 @@ export function sendPulses({ identity, certificates, heartbeatMs, clock, warn }:
   }
 
   const timer = repeat(clock, UPDATE_EVERY_MS, () => {
-    const { memberList, features } = identity.identity;
+    const { memberList } = identity.identity;
     const addresses = Object.entries(memberList.members).flatMap(([id, address]) => (id === self ? [] : address));
     if (addresses.length > 0) thread ??= startThread();
     const { ca, own } = certificates?.current ?? {};
     const tls = ca && own ? { ca: String(ca), cert: String(own.cert), key: String(own.key) } : null;
-    // Older releases know of no rests.
-    const everyMs = 2 * heartbeatMs + (features.includes('release-0.5') ? restMsFor(addresses.length, heartbeatMs) : 0);
+    const everyMs = 2 * heartbeatMs + restMsFor(addresses.length, heartbeatMs);
     thread?.postMessage({ addresses, everyMs, tls } satisfies PulseTargets);
   });
   return {

@@ -86,7 +86,6 @@ export const acceptanceKind: ServedKind<Acceptance, '/api/v1/alerts/accepted'> =
   path: '/api/v1/alerts/accepted',
   key: 'id',
   read: (_, stored) => readAcceptance(stored),
-  formats: () => [{ feature: 'release-0.6', field: 'id', what: 'accepting an alert' }],
   quota: { max },
   audit: { deleted: (id, value) => `undid the acceptance ${id}${value === undefined ? '' : `: ${value.what}`}` },
 };

@@ -113,7 +113,6 @@ const RULES: Entries = {
   'check-slow': {
     ...isTrue('vedette.check.slow'),
     for: '40s',
-    since: 'release-0.5',
     isSymptom: true,
     parts: 'check.duration',
     words: 'A check takes four times as long as usual',

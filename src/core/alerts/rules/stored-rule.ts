@@ -1,7 +1,6 @@
 // Reads and stores rules. A changed built-in rule is stored as `{"changes": {"threshold": 0.5}}`, so it follows later releases in its other
-// fields. Without the format `release-0.5` it is a whole copy. Such a copy keeps its values, because nobody knows which of them a user chose.
+// fields. Releases up to 0.4.0 stored a whole copy. Such a copy keeps its values, because nobody knows which of them a user chose.
 import { isSameJson } from '../../base/collections.ts';
-import type { Feature } from '../../features/control/features.ts';
 import { didYouMean } from '../../base/text/did-you-mean.ts';
 import { invalidArgument } from '../../base/errors.ts';
 import { isObject } from '../../base/is-object.ts';
@@ -85,9 +84,9 @@ function changesOf(own: RuleJson, usual: RuleJson): RuleJson {
   return Object.fromEntries(fields.map((field) => [field, own[field] ?? null]));
 }
 
-export function storedRule(rule: Rule, has: (feature: Feature) => boolean): RuleJson {
+export function storedRule(rule: Rule): RuleJson {
   const usual = BUILT_IN.get(rule.name)?.rule;
-  if (usual && rule.isBuiltIn && has('release-0.5')) return { changes: changesOf(ruleJson(rule), ruleJson(usual)) };
+  if (usual && rule.isBuiltIn) return { changes: changesOf(ruleJson(rule), ruleJson(usual)) };
   const { severity, ...json } = ruleJson(rule);
   return severity === DEFAULT_SEVERITY ? json : { ...json, severity };
 }

@@ -25,7 +25,6 @@ export const announcementKind: StoredKind<Announcement> = {
   key: 'id',
   read: (_, body) => body as Announcement,
   quota: { size: limits.hostChanges.announcements, evicts: true, since: 'release-0.6' },
-  formats: () => [{ feature: 'release-0.6', field: 'event', what: 'an announcement' }],
 };
 
 /** @throws VedetteError INVALID_ARGUMENT */

@@ -23,9 +23,7 @@ const VERBS = {
   removed: ['was removed', 'were removed'],
   replaced: ['got a new image', 'got new images'],
   restarted: ['was restarted', 'were restarted'],
-  /** Needs the format `release-0.5`. */
   stopped: ['was stopped', 'were stopped'],
-  /** These two need the format `release-0.6`. */
   started: ['was started', 'were started'],
   reloaded: ['was reloaded', 'were reloaded'],
   looping: ['began to restart again and again', 'began to restart again and again'],

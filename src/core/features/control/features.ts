@@ -2,7 +2,7 @@
 import { failedPrecondition, VedetteError } from '../../base/errors.ts';
 
 /**
- * The formats of releases 0.2.0 to 0.4.0. A broker turns them on when it starts, so --hold-formats cannot hold them, and a broker that
+ * The formats of releases 0.2.0 to 0.6.0. A broker turns them on when it starts, so --hold-formats cannot hold them, and a broker that
  * cannot read them cannot be a peer. Only the replay of old logs asks for them (control-state.ts).
  */
 export const REQUIRED_FEATURES = [
@@ -25,15 +25,17 @@ export const REQUIRED_FEATURES = [
   'status-pages',
   'release-0.4',
   'blocks',
+  'release-0.5',
+  'release-0.6',
 ] as const;
 
 /** Each names all that its release adds to the control group, such as rules, fields and documents that the release before would refuse. */
-export const FEATURES = [...REQUIRED_FEATURES, 'release-0.5', 'release-0.6', 'release-0.7'] as const;
+export const FEATURES = [...REQUIRED_FEATURES, 'release-0.7'] as const;
 export type Feature = (typeof FEATURES)[number];
 
 export const isFeature = (name: unknown): name is Feature => FEATURES.some((feature) => feature === name);
 
-/** The features in a broker's hello. A newer version may name some that this one does not know. Release 0.1.0 sends none. */
+/** The features in a broker's hello. A newer version may name some that this one does not know. */
 export interface BrokerFeatures {
   readonly readable: readonly string[];
   /** The sender knows that its cluster has turned these on. */

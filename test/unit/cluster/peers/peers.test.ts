@@ -503,7 +503,7 @@ test('a broker that cannot read the formats of the cluster is told what to do, a
     });
     network.clock.advance(1_000);
     assert.equal(node.state(old.id), 'up');
-    features.enabled.push('release-0.5');
+    features.enabled.push(...FEATURES);
     node.peers.repeatHello();
     network.clock.advance(5_000);
     assert.deepEqual(node.events, [`opened ${old.id}`, `closed ${old.id}`]);

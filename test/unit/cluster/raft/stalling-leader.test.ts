@@ -20,18 +20,14 @@ test('if no broker takes over, a stalling leader tries each, and then rests so t
     },
   } as unknown as RaftGroup;
   const fitness = { isStalling: () => true, isSlow: () => true, isFit: () => true, patienceMs: () => 0 };
-  let isUpgraded = false;
   handOverWhenStalling({
     self: 'b1' as BrokerId,
     raft: { groups: new Map([['control', group]]), fitness },
-    control: { work: { add() {}, finish: (done) => done() }, features: { has: () => isUpgraded } },
+    control: { work: { add() {}, finish: (done) => done() } },
     peers: { views: [{ id: 'b2' }, { id: 'b3' }] as unknown as Peers['views'], changes: new Subject<void>() },
     clock,
     warn() {},
   });
-  clock.advance(5_000);
-  assert.equal(asked, [], 'brokers of an earlier release get no group');
-  isUpgraded = true;
   clock.advance(5_000);
   assert.equal(asked.splice(0).slice(0, 3), ['b2', 'b3', 'b2']);
   clock.advance(25_000);

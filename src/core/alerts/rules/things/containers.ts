@@ -28,7 +28,6 @@ export const OF_CONTAINERS: Entries = {
   },
   'swarm-service-down': {
     ...hasProblem('container', 'lacking'),
-    since: 'release-0.5',
     for: '5s',
     severity: 'critical',
     means: 'down',
@@ -40,7 +39,6 @@ export const OF_CONTAINERS: Entries = {
   'swarm-task-down': {
     promql:
       'container_problem{container_problem="unreplaced"} > 0 unless on (container_swarm_node) container_swarm_watched',
-    since: 'release-0.5',
     for: '1m',
     severity: 'critical',
     means: 'down',

@@ -10,7 +10,6 @@ export const OF_LOGS: Entries = {
     ...IS_SET,
     metric: 'log.failing',
     for: `${limits.logFailures.proofMs / 1000}s`,
-    since: 'release-0.5',
     parts: 'log.failing.part',
     isSymptom: true,
     knowsCause: false,
@@ -25,7 +24,6 @@ export const OF_LOGS: Entries = {
     for: '1m',
     // A new agent reports no value until it knows.
     needsWatching: false,
-    since: 'release-0.5',
     words: 'The process that counts requests and failures in logs has stopped, or hangs',
     message: 'vedette has stopped reading the logs of {host}, so failing requests go untold',
     resolved: 'vedette reads the logs of {host} again',

@@ -6,7 +6,6 @@ const REQUESTS = '{value} of requests to {labels.site} on {host}';
 const SYMPTOM: Entry = {
   ...IS_SET,
   for: `${sites.failingMs / 1000}s`,
-  since: 'release-0.5',
   reasons: 'site.problem.reason',
   ages: 'site.problem.age',
   parts: 'site.problem.part',
@@ -31,7 +30,6 @@ export const OF_SITES: Entries = {
   },
   'requests-refused': {
     ...SYMPTOM,
-    since: 'release-0.6',
     metric: 'site.problem{site.problem=refused}',
     words: 'Pages of a site that have worked are now refused to its visitors, or missing',
     message: `${REQUESTS} are refused`,
