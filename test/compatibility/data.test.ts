@@ -13,6 +13,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import { HERE, type Program, RELEASES, run, THIS_CHECKOUT } from './program.ts';
 import { report } from './report.ts';
+import { acceptedDocumentsOf } from './stored/accepted.ts';
 import { assertRollups, assertSamples } from './stored/blocks.ts';
 import { BUCKET, serveBucket } from './stored/bucket.ts';
 import { causeDocumentsOf } from './stored/causes.ts';
@@ -70,6 +71,7 @@ for (const [index, release] of RELEASES.entries()) {
       await assertSamples(broker);
     }
     if (contents.causes !== undefined) assertHas(await causeDocumentsOf(broker), contents.causes);
+    if (contents.accepted !== undefined) assertHas(await acceptedDocumentsOf(broker), contents.accepted);
     assert.match(await (await fetch(new URL('/metrics', broker.api))).text(), /^vedette_history_complete 1$/m);
     assert.deepEqual(hostsIn(documents), hostsIn(contents.documents));
     assert.equal(await stage.pathOfReceiver(broker), new URL(stage.RECEIVER).pathname);

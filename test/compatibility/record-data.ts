@@ -13,6 +13,7 @@ import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { HERE, json, type Program, releaseIn, RELEASES, request, run, start } from './program.ts';
 import { type Frame, report } from './report.ts';
+import { acceptedDocumentsOf, putAcceptedDocuments } from './stored/accepted.ts';
 import { assertRollups, assertSamples, DENSE, denseFrames, EXPIRED, MERGED, SINGLE } from './stored/blocks.ts';
 import { BUCKET, serveBucket } from './stored/bucket.ts';
 import { causeDocumentsOf, putCauseDocuments } from './stored/causes.ts';
@@ -162,6 +163,7 @@ async function writeLastMinutes(): Promise<void> {
   await failUnit(broker, 'ops');
   await putOnCallDocuments(program, broker, 'ops');
   await putCauseDocuments(broker, 'ops');
+  await putAcceptedDocuments(broker, 'ops');
   await snapshot(broker);
 
   await write(broker, timeMs - 2 * MINUTE);
@@ -170,6 +172,7 @@ async function writeLastMinutes(): Promise<void> {
   await failUnit(broker, 'dev');
   await putOnCallDocuments(program, broker, 'dev');
   await putCauseDocuments(broker, 'dev');
+  await putAcceptedDocuments(broker, 'dev');
   await setSetting(broker, 'agents.heartbeatMs', 7_000);
   const [frame] = framesFrom(timeMs - MINUTE, 1) as [Frame];
   await report(broker.grpc, [{ ...frame, hostId: 'gone' }]);
@@ -189,12 +192,12 @@ async function writeLastMinutes(): Promise<void> {
   );
 }
 
-/** The release converts the history of the one before it, and keeps no copy in Parquet. */
+/** The release opens the directory of the one before it, and migrates it. */
 async function writeUpgraded(): Promise<void> {
   const before = RELEASES.filter((each) => each !== release).at(-1) ?? '';
   const upgraded = join(work, 'upgraded');
   renameSync(stage.unpack(join(HERE, before, 'broker.tar.gz')), upgraded);
-  const broker = await stage.startBroker(hurried(NOW - 2 * MINUTE), upgraded, '--parquet', 'off');
+  const broker = await stage.startBroker(hurried(NOW - 2 * MINUTE), upgraded);
   await stage.awaitImport(broker);
   await broker.until(
     'all files are converted',
@@ -292,6 +295,7 @@ const documents = await stage.documentsOf(broker, token);
 const team = await teamDocumentsOf(broker);
 const onCall = await onCallDocumentsOf(broker);
 const causes = await causeDocumentsOf(broker);
+const accepted = await acceptedDocumentsOf(broker);
 await stage.awaitImport(broker);
 await assertSamples(broker);
 const RAW = `start=${NOW - DAY}&end=${NOW - 1}`;
@@ -369,6 +373,7 @@ const contents: stage.Contents = {
   onCall,
   containers,
   causes,
+  accepted,
   results,
   recording,
   verdict: verdictFields,

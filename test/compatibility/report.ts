@@ -21,6 +21,7 @@ const METHODS = {
   Import: ['monitor.proto', 'MonitorService'],
   SendLogLines: ['log-lines.proto', 'LogLineService'],
   SendHostChange: ['host-changes.proto', 'HostChangeService'],
+  AnnounceChange: ['host-changes.proto', 'HostChangeService'],
 } as const;
 
 function open(address: string, method: keyof typeof METHODS) {

@@ -247,6 +247,8 @@ export interface Contents {
   readonly containers?: string[];
   /** Releases before 0.5.0 lack this and the next, and the backup in a bucket. */
   readonly causes?: Item;
+  /** Releases before 0.6.0 lack this. */
+  readonly accepted?: Item;
   /** The results of checks that an agent has queued. */
   readonly results?: Points;
   readonly recording: Item;

@@ -10,6 +10,7 @@ import { GRAFANA_DASHBOARD } from '../../support/grafana-dashboards.ts';
 import { tempDirectory } from '../../support/temp.ts';
 import { json, type Program, runAll, type Server, start } from '../program.ts';
 import { report } from '../report.ts';
+import { surveyAcceptances } from './acceptance-routes.ts';
 import { surveyClient } from './client.ts';
 import {
   surveyCommands,
@@ -129,6 +130,7 @@ export async function survey(checkout: string): Promise<Names> {
       await surveyJsonOutput(client, names, services.SERVICE_COMMANDS);
     });
 
+    await surveyAcceptances(up, address(1), broker, calls, (commands) => surveyJsonOutput(client, names, commands));
     await surveyAdministration(calls, address);
     await surveyJsonOutput(client, names, {
       'cluster add': ['new-2', '--grpc', address(5), '--zone', 'a'],
