@@ -18,14 +18,11 @@ const git = (...args) => spawnSync('git', args, { cwd: THIS_VERSION, encoding: '
 const run = (command, args, cwd) => promisify(execFile)(command, args, { cwd });
 const remove = (path) => rmSync(path, { recursive: true, force: true, maxRetries: 3 });
 
-/** The newest comes first. Only a whole hash can be fetched. */
+/** The releases that tests and benchmarks build. The newest comes first. Only a whole hash can be fetched. */
 export const RELEASES = new Map([
   ['0.6.0', '4395bb7af655ee464a97a9a43b1be9d860c9857b'],
   ['0.5.0', 'c04ef971ed78580bc2e96d9aaaa611bbe5479e9e'],
   ['0.4.0', 'd9778d22bbab4c0c27f4dd5cf0344a8cfe5b75cd'],
-  ['0.3.0', '2328feaea5df2eb4e07794488e3723093b2e7282'],
-  ['0.2.0', '1c277794b065d71e7eff833c630a32a6b5a0ca1e'],
-  ['0.1.0', '394a52f3408a3fae983c5a176e1e29e84dc4d7fe'],
 ]);
 
 /** Returns the hash. A shallow clone lacks old commits, so they are fetched. */

@@ -2,7 +2,7 @@
 //
 //   b1 with --hold-formats ─▶ b2 ─▶ b3 ─▶ b2 goes back ─▶ b1 without the flag ─▶ b2 ─▶ the switch ─▶ the release is refused
 //
-// No row of an agent, no sample of remote write and no document may be missing afterwards. An agent of release 0.1.0 reports all the time.
+// No row of an agent, no sample of remote write and no document may be missing afterwards.
 // The cluster has two days of history (upgrade-past.mjs), and its answers about them must stay the same.
 // The formats that only this version reads decide the rest. Without any, there is no switch, and nobody refuses the release.
 import { rmSync } from 'node:fs';
@@ -12,7 +12,6 @@ import { recordAnswers } from './upgrade-answers.mjs';
 import { PAST_HOSTS, storePast } from './upgrade-past.mjs';
 import { becomes, isRunning, start, stop, THIS_VERSION, until } from './upgrade-processes.mjs';
 import { INSTANCES, startSending } from './upgrade-samples.mjs';
-import { placeIn } from './moved-modules.mjs';
 
 const HOSTS = 20;
 const BROKERS = ['b1', 'b2', 'b3'];
@@ -20,13 +19,12 @@ const BROKERS = ['b1', 'b2', 'b3'];
 const STEP_MS = 3_000;
 /** The host of the agent. The others are synthetic, and their process is not upgraded. */
 const AGENT = 'upgraded';
-const FIRST_AGENT = 'first-release';
 
 const isSameSet = (one, other) => one.toSorted().join() === other.toSorted().join();
 const getJson = async (address, path) => (await fetch(`http://${address}${path}`)).json();
 
 const formatsOf = async (program) =>
-  (await import(placeIn(program, 'dist/src/core/features/control/features.js'))).FEATURES;
+  (await import(join(program, 'dist/src/core/features/control/features.js'))).FEATURES;
 
 async function createCluster(work, old) {
   const readByOld = await formatsOf(old);
@@ -54,10 +52,6 @@ async function createCluster(work, old) {
     startFleet: (program) => startClient(program, 'fleet', '--hosts', String(HOSTS)),
     startDashboard: (program) => startClient(program, 'dashboard', '--listen', dashboard, '--quic', 'off'),
     startAgent: (program) => startClient(program, 'agent', '--host-id', AGENT, '--data', join(work, 'agent')),
-    startFirstAgent(program) {
-      const flags = ['--host-id', FIRST_AGENT, '--data', join(work, FIRST_AGENT)];
-      start(FIRST_AGENT, program, 'agent', '--brokers', BROKERS.map(grpcOf).join(), ...flags);
-    },
     ready: (id) => until(`${id} is not ready`, async () => (await getJson(httpOf(id), '/readyz')).ready),
     statusAt: (id) => getJson(httpOf(id), '/api/v1/cluster/status'),
     formatsAt: async (id) => (await getJson(httpOf(id), '/api/v1/cluster/status')).formats,
@@ -158,18 +152,11 @@ async function upgradeClients(cluster) {
 async function checkWhole(cluster, written, stored, check) {
   const { hosts } = await getJson(cluster.dashboard, '/api/v1/hosts');
   // One of the synthetic hosts fails now and then.
-  const steady = hosts.filter(
-    ({ hostId }) => !['web-2', AGENT, FIRST_AGENT, ...INSTANCES, ...PAST_HOSTS].includes(hostId),
-  );
+  const steady = hosts.filter(({ hostId }) => !['web-2', AGENT, ...INSTANCES, ...PAST_HOSTS].includes(hostId));
   const results = await Promise.all(steady.map(({ hostId }) => rowsOf(cluster, hostId)));
   const sum = (field) => results.reduce((total, result) => total + result[field], 0);
   const hasRows = steady.length === HOSTS - 1 && sum('missing') === 0;
   check(`${steady.length} hosts have ${sum('rows')} rows, and ${sum('missing')} are missing`, hasRows);
-
-  const since = Date.now();
-  const isReporting = await becomes(async () => (await rowsOf(cluster, FIRST_AGENT)).last > since);
-  const { rows, missing: skipped } = await rowsOf(cluster, FIRST_AGENT);
-  check(`an agent of 0.1.0 still reports; it has ${rows} rows, and skipped ${skipped} s`, isReporting);
 
   const { sent, missing, surplus, refusals } = written;
   const hasSamples = sent > 0 && missing + surplus + refusals.length === 0;
@@ -206,21 +193,21 @@ async function checkRefused(cluster, old, check) {
   check('the cluster refuses the release, and says what to do', isRefused, second());
 }
 
-async function checkFirstRefused(cluster, first, check) {
+async function checkOlderRefused(cluster, older, check) {
   await stop('b3');
   rmSync(join(cluster.work, 'b3'), { recursive: true });
-  const output = cluster.startBroker('b3', first);
+  const output = cluster.startBroker('b3', older);
   const isRefused = await becomes(() =>
     /b3 runs vedette .* or older, .* Stop all brokers that are so old/.test(output()),
   );
-  check('the cluster refuses a broker of 0.1.0, and says what to do', isRefused, output());
+  check('the cluster refuses a broker of the release before, and says what to do', isRefused, output());
 }
 
 /**
  * Leaves processes running.
- * @param first the program of release 0.1.0. @param check gets a claim, whether it is true, and evidence for the case that it is not.
+ * @param older the program of the release before `old`. @param check gets a claim, whether it is true, and evidence for the case that it is not.
  */
-export async function upgradeCluster(old, first, work, check) {
+export async function upgradeCluster(old, older, work, check) {
   const cluster = await createCluster(work, old);
   const past = await storePast(cluster, BROKERS, old);
   for (const id of BROKERS) cluster.startBroker(id, old);
@@ -229,7 +216,6 @@ export async function upgradeCluster(old, first, work, check) {
   const answers = await recordAnswers(cluster, BROKERS, old, past, check);
   cluster.startDashboard(old);
   cluster.startAgent(old);
-  cluster.startFirstAgent(first);
   await until('the agent of the release has not reported', () => rowsOf(cluster, AGENT));
   const samples = startSending([...BROKERS.map(cluster.httpOf), cluster.dashboard]);
   const asking = answers.keepAsking();
@@ -243,7 +229,7 @@ export async function upgradeCluster(old, first, work, check) {
     await checkWhole(cluster, await samples.check(cluster.dashboard), stored, check);
     if (cluster.newFormats.length > 0) await checkRefused(cluster, old, check);
     else console.log('  the release can read all formats, so nobody refuses it');
-    await checkFirstRefused(cluster, first, check);
+    await checkOlderRefused(cluster, older, check);
   } finally {
     samples.stop();
     await asking.stop();

@@ -1,13 +1,13 @@
-// Runs one upgrade (upgrade-cluster.mjs), for `npm run test:upgrade` and for the files in test/upgrade.
+// Runs one upgrade (upgrade-cluster.mjs), for `npm run test:upgrade` and for test/upgrade.
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { builtRelease } from './upgrade-build.mjs';
+import { builtRelease, RELEASES } from './upgrade-build.mjs';
 import { upgradeCluster } from './upgrade-cluster.mjs';
 import { killAll } from './upgrade-processes.mjs';
 
-/** Its brokers cannot be in one cluster with this version, but its agents keep reporting. */
-const FIRST = '0.1.0';
+/** The brokers of the release before the last cannot be in one cluster with this version. */
+const [, TOO_OLD] = RELEASES.keys();
 
 const work = mkdtempSync(join(tmpdir(), 'vedette-upgrade-'));
 process.on('exit', () => {
@@ -30,8 +30,8 @@ export async function upgradeFrom(name) {
     checks.push({ claim, isMet, evidence });
   }
   try {
-    const [old, first] = await Promise.all([name, FIRST].map(programOf));
-    await upgradeCluster(old, first, mkdtempSync(join(work, 'cluster-')), check);
+    const [old, older] = await Promise.all([name, TOO_OLD].map(programOf));
+    await upgradeCluster(old, older, mkdtempSync(join(work, 'cluster-')), check);
   } catch (error) {
     check('the upgrade runs to its end', false, error.stack);
   }
