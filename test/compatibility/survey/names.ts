@@ -60,7 +60,8 @@ export class Names {
   /** Keeps only the paths of the fields whose contents depend on what the host happens to do. The OpenAPI document has their types. */
   forgetChance(): void {
     // Only a busy machine gives this field.
-    this.#subjects.get('websocket topk')?.delete('incompleteReason: string');
+    for (const subject of ['websocket topk', 'websocket alerts'])
+      this.#subjects.get(subject)?.delete('incompleteReason: string');
     for (const [subject, names] of this.#subjects)
       for (const [, field] of BY_CHANCE.filter(
         ([subjects]) => subjects.test(subject) && !subject.startsWith('declared'),
