@@ -6,6 +6,7 @@ const ships = [
   'src/actors/query/pool/worker.ts',
   'src/actors/base/inspector/drawing-worker.ts',
   'src/actors/storage/history/engine/main.ts',
+  'src/actors/broker/migrations/converter-main.ts',
   'src/actors/transports/grpc/pulse-thread.ts',
   'src/actors/transports/notifications/alarm-thread.ts',
   'bench/*.ts',

@@ -32,7 +32,6 @@ export function openStore(data: string): HistoryStore {
     tools: blockTools,
     clock,
     retention: RETENTION,
-    keepsParquet: false,
     warn,
   });
 }

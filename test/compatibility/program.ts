@@ -26,6 +26,7 @@ export interface Program {
 }
 
 export interface Server {
+  readonly pid: number | undefined;
   /** Waits for a condition. Fails with the server's output if it ends first, or if the wait is too long. */
   until(what: string, condition: (output: string) => boolean | Promise<boolean>): Promise<void>;
   stop(signal?: NodeJS.Signals): Promise<void>;
@@ -50,6 +51,7 @@ export function start({ checkout, env }: Program, ...args: string[]): Server {
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk: Buffer) => (output += chunk.toString()));
   const closed = new Promise((resolve) => child.once('close', resolve)).then(() => void running.delete(child));
   return {
+    pid: child.pid,
     async until(what, condition) {
       const isOver = async () => {
         if (await (async () => condition(output))().catch(() => false)) return true;

@@ -167,8 +167,6 @@ function checkRollups(check: (what: string, run: (tested: HistoryUnderTest) => P
         await store.store(0, { first: part + 1, last: part + 1 }, oneChunk([recordOf('a', UP, ...own)]));
       }
       await store.store(0, { first: 7, last: 7 }, oneChunk([recordOf('a', UP, [80, 50], [251, Number.NaN])]));
-      // A query does not wait for the rollups of Parquet files while it can read their samples.
-      while (await store.catchUp());
       const read = async (rollups: Detail['rollups'], keep: Detail['keep'], workMax: number) => {
         const cuts = Float64Array.of(START + 130_000);
         const detail = {

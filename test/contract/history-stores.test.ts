@@ -7,16 +7,12 @@ import { createEngineClient } from '../../src/actors/storage/history/engine/engi
 import type { HistoryStore } from '../../src/actors/storage/history/history-store.ts';
 import { createNodeDisk } from '../../src/actors/base/stores/disk/node-disk.ts';
 import { engineProcesses } from '../../src/actors/transports/host/engine-processes.ts';
-import { limits } from '../../src/core/base/limits.ts';
 import { createInspector } from '../../src/streams/charts/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { createRealClock } from '../../src/streams/time/real-clock.ts';
-import { openBlockWriter, writingParquet } from '../support/old-parquet.ts';
+import { openBlockWriter, writingConverted } from '../support/old-parquet.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { historyContract, type HistoryUnderTest } from './history-contract.ts';
-
-// On a busy machine, an answer must wait for its files, and not say that it is incomplete.
-Object.assign(limits.history, { conversionWaitMs: 120_000 });
 
 const clock = createRealClock();
 const engine = createEngineClient({
@@ -28,7 +24,7 @@ const engine = createEngineClient({
   warn: () => {},
 });
 
-/** @param oldParts the number of parts that an earlier release has stored, in Parquet. */
+/** @param oldParts the number of parts that an earlier release has stored in Parquet. */
 function onDisk(oldParts: number): HistoryUnderTest {
   const directory = tempDirectory('history');
   const writer = openBlockWriter();
@@ -42,10 +38,9 @@ function onDisk(oldParts: number): HistoryUnderTest {
       tools: blockTools,
       clock,
       retention: FOR_EVER,
-      keepsParquet: false,
       warn: () => {},
     });
-    const old = writingParquet(store, writer);
+    const old = writingConverted(store, writer);
     return { ...store, store: (...part) => (parts < oldParts ? old : store).store(...part).then(() => void parts++) };
   }
   return { store: open(), reopen: async () => open(), close: async () => {} };
@@ -57,8 +52,8 @@ historyContract('blocks in memory', async () => {
   return { store: open(), reopen: async () => open(), close: async () => {} };
 }).run();
 
-historyContract('Parquet files', async () => onDisk(Number.POSITIVE_INFINITY)).run();
-historyContract('Parquet files, and blocks after the first part', async () => onDisk(1)).run();
+historyContract('converted blocks', async () => onDisk(Number.POSITIVE_INFINITY)).run();
+historyContract('converted blocks, and others after the first part', async () => onDisk(1)).run();
 
 const blocks = historyContract('blocks', async () => onDisk(0));
 blocks.after(() => engine.stop());

@@ -4,7 +4,6 @@ import { blockTools } from '../../src/actors/storage/history/blocks/node-tools.t
 import { createEngine } from '../../src/actors/storage/history/engine/engine.ts';
 import type { HistoryStore } from '../../src/actors/storage/history/history-store.ts';
 import { ask, openDatabase } from '../../src/actors/storage/history/parquet/database.ts';
-import { createParquetEngine } from '../../src/actors/storage/history/parquet/parquet-engine.ts';
 import { exactRows } from '../../src/actors/storage/history/parquet/short-values.ts';
 import { historyDirectories } from '../../src/actors/storage/history/files/shard-files.ts';
 import { createNodeDisk } from '../../src/actors/base/stores/disk/node-disk.ts';
@@ -21,7 +20,6 @@ export const PART = { ms: 90_000, dense: 90, lasting: 6, samples: 96 };
 export const engine = createEngine({
   disk: createNodeDisk(),
   tools: blockTools,
-  parquet: async () => createParquetEngine(tempDirectory('engine')),
 });
 
 export function openHistory(data: string, options: Partial<StoreOptions> = {}): HistoryStore {
@@ -50,10 +48,6 @@ export async function storeParts(store: HistoryStore, first: number, last = firs
     };
     await storeEntries(store, entry, [rowsOf('agent', PART.dense), rowsOf('exporter', PART.lasting)]);
   }
-}
-
-export async function catchUp(store: HistoryStore): Promise<void> {
-  while (await store.catchUp());
 }
 
 export const filesBelow = (directory: string, ending = ''): string[] =>

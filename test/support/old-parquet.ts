@@ -1,5 +1,15 @@
 // Makes the Parquet files of earlier releases, which this version only reads. test/compatibility has files that they wrote themselves.
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { createNodeDisk } from '../../src/actors/base/stores/disk/node-disk.ts';
+import {
+  type Convert,
+  type HistoryMigrationPorts,
+  migrateHistory,
+} from '../../src/actors/broker/migrations/history.ts';
+import { convertParquet } from '../../src/actors/broker/migrations/parquet-to-block.ts';
+import { listFiles, withSize } from '../../src/actors/storage/history/files/listed-files.ts';
+import { createParquetEngine } from '../../src/actors/storage/history/parquet/parquet-engine.ts';
+import { createRealClock } from '../../src/streams/time/real-clock.ts';
 import {
   type CopiedFile,
   HISTORY_LEVELS,
@@ -19,22 +29,67 @@ import { tempDirectory } from './temp.ts';
 
 type Block = HistoryFile & BlockFile;
 
-const engine = engineHere();
+const exporter = createParquetEngine(tempDirectory('duckdb'));
 
-export const openBlockWriter = (): HistoryStore => openStore({ directory: tempDirectory('blocks'), engine });
+/** Converts in this process. */
+export const convert: Convert = (...call) => convertParquet(tempDirectory('duckdb'), ...call);
 
-async function asParquet(level: HistoryLevel, blocks: readonly Block[]): Promise<CopiedFile> {
-  const path = `${tempDirectory('parquet')}/file`;
-  const { checksum } = await engine.copy(level, blocks, path);
-  const file = historyFile({ ...(blocks[0] as HistoryFile), checksum, format: 'parquet' });
-  return { file, contents: readFileSync(path) };
+/** Does to a data directory what a broker does before it opens the history. */
+export const migrate = (data: string, options: Partial<HistoryMigrationPorts> = {}): Promise<void> =>
+  migrateHistory({
+    disk: createNodeDisk(),
+    data,
+    convert,
+    deletesParquet: false,
+    clock: createRealClock(),
+    say() {},
+    warn() {},
+    ...options,
+  });
+
+export const openBlockWriter = (): HistoryStore =>
+  openStore({ directory: tempDirectory('blocks'), engine: engineHere() });
+
+/** Writes the Parquet file of a level for the two blocks of a part, and returns its path. */
+async function writeParquet(folder: string, level: HistoryLevel, blocks: readonly Block[]): Promise<string> {
+  mkdirSync(folder, { recursive: true });
+  const { checksum } = await exporter.copy(level, blocks, `${folder}/draft`);
+  const { name } = historyFile({ ...(blocks[0] as HistoryFile), checksum, format: 'parquet' });
+  renameSync(`${folder}/draft`, `${folder}/${name}`);
+  return `${folder}/${name}`;
+}
+
+/** Adds the files that `--parquet on` kept beside the blocks of shard 0. No block may be merged, or have expired. */
+export async function addParquet(data: string): Promise<void> {
+  const disk = createNodeDisk();
+  for (const { raw, minute } of listFiles(disk, data).slice(0, 1))
+    for (const [at, file] of raw.files.entries()) {
+      const blocks = [file, minute.files[at] ?? file].map((block) => withSize(disk, block));
+      for (const level of HISTORY_LEVELS) await writeParquet(`${data}/history/${level}/shard-0`, level, blocks);
+    }
+}
+
+/** Replaces the blocks of shard 0 by the files of release 0.3.0. */
+export async function turnIntoParquet(data: string): Promise<void> {
+  await addParquet(data);
+  rmSync(`${data}/history/blocks`, { recursive: true });
+  const list = `${data}/history-lists/shard-0/files.json`;
+  const [raw, minute] = HISTORY_LEVELS.map((level) => readdirSync(`${data}/history/${level}/shard-0`));
+  if (existsSync(list)) writeFileSync(list, JSON.stringify({ through: 0, isCopying: false, raw, minute }));
+}
+
+async function converted(level: HistoryLevel, blocks: readonly Block[]): Promise<CopiedFile> {
+  const folder = tempDirectory('parquet');
+  const { checksum } = await convert(level, await writeParquet(folder, level, blocks), `${folder}/block`);
+  const file = historyFile({ ...(blocks[0] as HistoryFile), checksum, format: 'converted.block' });
+  return { file, contents: readFileSync(`${folder}/block`) };
 }
 
 /**
- * Returns the same store, but it keeps new parts in Parquet. It gets them as it would from a broker of an earlier release.
- * @param writer writes each part first. Once it lacks a part of the store, the store writes blocks.
+ * Returns the same store, but its new parts have been in Parquet, and were converted.
+ * @param writer writes each part first. Once it lacks a part of the store, the store writes its own blocks.
  */
-export function writingParquet(store: HistoryStore, writer = openBlockWriter()): HistoryStore {
+export function writingConverted(store: HistoryStore, writer = openBlockWriter()): HistoryStore {
   return {
     ...store,
     async store(shard, part, rows) {
@@ -43,8 +98,8 @@ export function writingParquet(store: HistoryStore, writer = openBlockWriter()):
       await writer.store(shard, part, rows);
       if (writer.storedThrough(shard) === before) return;
       const blocks = HISTORY_LEVELS.flatMap((level) => writer.files(shard, level).slice(-1)) as Block[];
-      const raw = await asParquet('raw', blocks);
-      const minute = await asParquet('minute', blocks);
+      const raw = await converted('raw', blocks);
+      const minute = await converted('minute', blocks);
       await store.store(shard, part, rows, { raw, minute });
     },
   };
@@ -77,6 +132,6 @@ export async function addSidecars(history: string): Promise<void> {
     const folder = `${history}/${level}/shard-0`;
     const blocks = `${history}/blocks/${level}/shard-0`;
     mkdirSync(blocks, { recursive: true });
-    for (const { name } of filesIn(folder)) await engine.convert(level, `${folder}/${name}`, `${blocks}/${name}.block`);
+    for (const { name } of filesIn(folder)) await convert(level, `${folder}/${name}`, `${blocks}/${name}.block`);
   }
 }

@@ -18,7 +18,6 @@ import { createInspector } from '../../src/streams/charts/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { createRealClock } from '../../src/streams/time/real-clock.ts';
 import type { Pace } from '../../src/streams/run-work.ts';
-import { tempDirectory } from './temp.ts';
 
 export const FOREVER = { rawMs: 1e15, minuteMs: 1e15, bytesMax: 1e15 };
 
@@ -42,28 +41,17 @@ export function startEngine(processes: EngineProcesses = engineProcesses): Engin
 export const shared = (engine: HistoryEngine): EngineClient => ({ ...engine, stop() {} });
 
 /** The engine in this process. It is quicker than a child process, which has a low priority. */
-export const engineHere = (): EngineClient =>
-  shared(
-    createEngine({
-      disk: createNodeDisk(),
-      tools: blockTools,
-      parquet: async () =>
-        (await import('../../src/actors/storage/history/parquet/parquet-engine.ts')).createParquetEngine(
-          tempDirectory('engine'),
-        ),
-    }),
-  );
+export const engineHere = (): EngineClient => shared(createEngine({ disk: createNodeDisk(), tools: blockTools }));
 
 export type StoreOptions = Partial<HistoryStorePorts> & Pick<HistoryStorePorts, 'directory' | 'engine'>;
 
-/** By default, the store writes blocks, keeps them for ever, and has no copy in Parquet. */
+/** By default, the store keeps its blocks for ever. */
 export const openStore = (options: StoreOptions): HistoryStore =>
   createHistoryStore({
     disk: createNodeDisk(),
     tools: blockTools,
     clock: createRealClock(),
     retention: FOREVER,
-    keepsParquet: false,
     warn: () => {},
     ...options,
   });

@@ -35,8 +35,7 @@ export interface MemoryHistoryOptions {
 
 export function createMemoryHistory(clock: Clock, options: MemoryHistoryOptions = {}): HistoryStore {
   const { disk = createHistoryDisk(), retention = FOR_EVER, isPadded = false, warn = () => {} } = options;
-  const parquet = () => Promise.reject(new Error('the simulated history has no Parquet'));
-  const engine = createEngine({ disk, tools, parquet });
+  const engine = createEngine({ disk, tools });
   const store = createHistoryStore({
     disk,
     ...historyDirectories('/data'),
@@ -44,7 +43,6 @@ export function createMemoryHistory(clock: Clock, options: MemoryHistoryOptions 
     tools,
     clock,
     retention,
-    keepsParquet: false,
     warn,
   });
   // A scenario may import samples of any age, whatever its `retention` is.

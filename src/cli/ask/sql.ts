@@ -10,6 +10,7 @@ import {
   withSize,
 } from '../../actors/storage/history/files/listed-files.ts';
 import { blockRows, openBlocks } from '../../actors/storage/history/parquet/block-views.ts';
+import { checkFile } from '../../actors/storage/history/parquet/check-files.ts';
 import { openDatabase, pathAsGlob, quoted } from '../../actors/storage/history/parquet/database.ts';
 import { exactRows } from '../../actors/storage/history/parquet/short-values.ts';
 import type { Disk } from '../../actors/base/stores/disk/disk.ts';
@@ -45,7 +46,7 @@ async function runSql(values: Values): Promise<number> {
   const disk = createNodeDisk();
   const data = findBroker(disk, values.optional('data'));
   const temporary = temporaryDirectory('sql');
-  let shards = listFiles(disk, data);
+  let shards = await checkedFiles(disk, data);
   describeFiles(shards);
   for (let attempt = 1; ; attempt++) {
     const { sqlThreads, sqlMemoryBytes } = limits.history;
@@ -60,8 +61,21 @@ async function runSql(values: Values): Promise<number> {
     }
     connection.closeSync();
     database.closeSync();
-    shards = listFiles(disk, data);
+    shards = await checkedFiles(disk, data);
   }
+}
+
+/** Counts a damaged Parquet file as missing. DuckDB would not notice the damage. */
+async function checkedFiles(disk: Disk, data: string): Promise<ListedShard[]> {
+  const shards = listFiles(disk, data);
+  const damaged = new Set<ListedFile>();
+  for (const file of filesOf(shards))
+    if (file.format === 'parquet') await checkFile(file.path).catch(() => damaged.add(file));
+  const checked = ({ files, missing }: ListedShard['raw']) => ({
+    files: files.filter((file) => !damaged.has(file)),
+    missing: [...missing, ...files.filter((file) => damaged.has(file))],
+  });
+  return shards.map((shard) => ({ ...shard, raw: checked(shard.raw), minute: checked(shard.minute) }));
 }
 
 const filesOf = (shards: readonly ListedShard[]): ListedFile[] =>

@@ -5,6 +5,9 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { idIn } from '../../actors/cluster/access/tokens.ts';
 import { TOKEN_NAME_LENGTH_MAX } from '../../actors/base/api/caller.ts';
+import { createNodeDisk } from '../../actors/base/stores/disk/node-disk.ts';
+import { waitingFiles } from '../../actors/storage/history/parquet/old-files.ts';
+import { createRealClock } from '../../streams/time/real-clock.ts';
 import { openCertificates } from '../../actors/transports/certificates.ts';
 import { isLoopback } from '../../actors/transports/loopback.ts';
 import { describeError, failedPrecondition, VedetteError } from '../../core/base/errors.ts';
@@ -17,6 +20,7 @@ import { checkNames, isFromOtherAuthority, missingNames } from '../common/proces
 import { credentialsOf } from '../common/connect.ts';
 import type { Values } from '../common/flags.ts';
 import { checkHeartbeat } from '../doctor/check-upkeep.ts';
+import { watchConversion } from './conversion-wait.ts';
 import { broughtName } from './dashboard-url.ts';
 import type { Settings } from './installed.ts';
 import type { Role } from './roles.ts';
@@ -45,7 +49,7 @@ export async function setUpServer(plan: ServerPlan, facts: ServerFacts, ports: S
   await ports.install('broker', flags.broker);
   ports.report('waiting for the broker …');
   const asBroker = ports.valuesOf('broker', flags.broker);
-  const { ask, tokens } = await reachBroker(plan, {
+  const { ask, tokens } = await reachBroker(plan, ports.report, {
     ...asBroker,
     text: (name) => (name === 'brokers' ? plan.local : asBroker.text(name)),
   });
@@ -115,12 +119,13 @@ export function needsCertificates({
 }
 
 /** Repeats a request, because the broker of a small server answers late while the services start. */
-async function retry<T>(request: () => Promise<T>): Promise<T> {
-  const deadline = performance.now() + RETRY_FOR_MS;
+async function retry<T>(request: () => Promise<T>, isBusy = () => false): Promise<T> {
+  let deadline = performance.now() + RETRY_FOR_MS;
   for (;;) {
     try {
       return await request();
     } catch (error) {
+      if (isBusy()) deadline = performance.now() + RETRY_FOR_MS;
       if (performance.now() > deadline) throw error;
       await sleep(RETRY_EVERY_MS);
     }
@@ -146,13 +151,15 @@ export async function createToken(
 }
 
 /** Waits until the broker's cluster can make changes. */
-function reachBroker({ advertised }: ServerPlan, values: Values) {
-  return retry(async () => {
+function reachBroker({ advertised }: ServerPlan, report: ServerPorts['report'], values: Values) {
+  async function reach() {
     const ask = await findBrokers(values);
     // Only a cluster with a leader answers this, and only when this broker is up to date.
     await ask('GET /api/v1/cluster/config');
     return { ask, ...(await ask('GET /api/v1/tokens')) };
-  }).catch((error: unknown) => {
+  }
+  const filesLeft = () => waitingFiles(createNodeDisk(), values.text('data')).length;
+  return retry(reach, watchConversion(filesLeft, createRealClock(), report)).catch((error: unknown) => {
     throw new VedetteError(
       'UNAVAILABLE',
       `the broker at ${advertised} is not ready: ${describeError(error)}. If this host cannot reach that address, name another with --address. Otherwise see "journalctl -u vedette-broker", and run this command again`,

@@ -234,8 +234,6 @@ export const limits = {
     loadBytes: 2 * MIB,
     /** Reads of blocks at the same time. They leave half of the threads of Node.js to the log. */
     readsAtOnce: 2,
-    /** A query waits this long for the conversion of the Parquet files that it needs. Then it says that it is incomplete. */
-    conversionWaitMs: 5_000,
     /** Aggregates over at least this time are computed from the summaries of each minute (history/rollup.ts). */
     minutesFromMs: 60 * 60 * 1000,
     /** A query for rows that are older than this may have to read files, … */
@@ -268,7 +266,7 @@ export const limits = {
     waitMs: 10_000,
     /** A query that needs rows from the log reads it in sections of this many values, and skips those with newer rows only. */
     sectionValues: 32 * KIB,
-    /** Memory for DuckDB. The whole process uses about 2.5 times as much. */
+    /** Memory for DuckDB while it converts or exports a file. The whole process uses about 2.5 times as much. */
     writeMemoryBytes: 128 * MIB,
     /** Memory and threads for `vedette sql`. */
     sqlThreads: 2,

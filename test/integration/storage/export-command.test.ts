@@ -4,16 +4,8 @@ import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { HOUR_MS } from '../../../src/core/base/text/units.ts';
-import {
-  catchUp,
-  countParquet,
-  filesBelow,
-  openHistory,
-  PART,
-  START,
-  storeParts,
-} from '../../support/filled-history.ts';
-import { writingParquet } from '../../support/old-parquet.ts';
+import { countParquet, filesBelow, openHistory, PART, START, storeParts } from '../../support/filled-history.ts';
+import { convert, migrate, turnIntoParquet } from '../../support/old-parquet.ts';
 import { FOREVER } from '../../support/open-store.ts';
 import { tempDirectory } from '../../support/temp.ts';
 import { startVedette } from '../../support/vedette-process.ts';
@@ -36,11 +28,12 @@ const both = (samples: number) => [samples, samples];
 test('exports Parquet, converted files and blocks once each, and changes nothing in the data directory', async () => {
   const data = tempDirectory('export-data');
   const target = `${tempDirectory('export')}/new`;
-  await storeParts(writingParquet(openHistory(data)), 1, 2);
-  const store = openHistory(data, { keepsParquet: true });
-  await store.catchUp();
-  await storeParts(store, 3);
-  writeFileSync(`${data}/history/raw/shard-0/4-4.part`, 'a draft');
+  await storeParts(openHistory(data), 1, 2);
+  await turnIntoParquet(data);
+  let left = 1;
+  await migrate(data, { convert: (...call) => (left-- > 0 ? convert(...call) : Promise.reject(new Error('not yet'))) });
+  await storeParts(openHistory(data), 3);
+  writeFileSync(`${data}/history/blocks/raw/shard-0/4-4.block.part`, 'a draft');
   const state = () => filesBelow(data).map((path) => [path, statSync(path).mtimeMs]);
   const before = state();
   const first = await runExport(data, target);
@@ -48,7 +41,7 @@ test('exports Parquet, converted files and blocks once each, and changes nothing
   assert.equal(state(), before);
   assert.equal(await countParquet(target), both(3 * PART.samples));
 
-  await catchUp(store);
+  await migrate(data);
   const second = await runExport(data, target);
   assert.equal([second.written, second.skipped], [0, 6]);
 });

@@ -28,7 +28,7 @@ import { STALE } from '../../../src/core/data/series/sample-record.ts';
 import { finish } from '../../../src/core/base/work.ts';
 import { createRandom } from '../../../src/streams/random.ts';
 import { damage, damagedIn, mortalDisk, pair } from '../../support/history-faults.ts';
-import { writingParquet } from '../../support/old-parquet.ts';
+import { migrate, turnIntoParquet } from '../../support/old-parquet.ts';
 import {
   engineHere,
   FOREVER,
@@ -100,10 +100,9 @@ async function count(store: HistoryStore, stepMs: number | null = null): Promise
 }
 const ODD_STEP = HOUR + 1_000;
 
-test('all threads that write files give way to the broker, also those of DuckDB', async () => {
-  const store = open(tempDirectory('history-priority'), { engine: startEngine(), keepsParquet: true });
+test('all threads that write files give way to the broker', async () => {
+  const store = open(tempDirectory('history-priority'), { engine: startEngine() });
   await storePart(store, 1);
-  assert.ok(await store.catchUp());
   const children = readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8').trim().split(' ');
   const child = children.find((pid) => !readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('esbuild'));
   const priorities = readdirSync(`/proc/${child}/task`).map((thread) => getPriority(Number(thread)));
@@ -378,11 +377,13 @@ test('stale markers go with their file to another broker and into a backup, and 
 });
 
 test('files of earlier versions are read together with later ones', async () => {
-  const directory = tempDirectory('history-earlier');
-  const store = writingParquet(open(directory));
+  const data = tempDirectory('history-earlier');
+  const directory = `${data}/history`;
+  const store = open(directory);
   const parts = 8;
   for (let part = 1; part <= parts; part++) await storePart(store, part);
   store.stop();
+  await turnIntoParquet(data);
   const connection = await (await openDatabase(1, 1e8, tempDirectory('history-earlier-sql'))).connect();
   for (const level of ['raw', 'minute'] as const) {
     const folder = `${directory}/${level}/shard-0`;
@@ -398,6 +399,7 @@ test('files of earlier versions are read together with later ones', async () => 
       rmSync(`${folder}/${name}`);
     }
   }
+  await migrate(data);
   const mixed = open(directory);
   const read = {
     shard: 0,

@@ -8,9 +8,8 @@ import { parseFunction } from '../../../src/core/data/compute/functions.ts';
 import { merge } from '../../../src/core/data/compute/partial.ts';
 import type { HostRows, SeriesDefinition } from '../../../src/core/data/model/frame.ts';
 import type { HostId } from '../../../src/core/base/ids.ts';
-import { limits } from '../../../src/core/base/limits.ts';
 import { finish } from '../../../src/core/base/work.ts';
-import { writingParquet } from '../../support/old-parquet.ts';
+import { writingConverted } from '../../support/old-parquet.ts';
 import { hostRows } from '../../support/rows.ts';
 import { engineHere, noPause, openStore } from '../../support/open-store.ts';
 import { tempDirectory } from '../../support/temp.ts';
@@ -22,8 +21,6 @@ const START = Date.UTC(2026, 11, 10, 6);
 const END = START + 48 * HOUR;
 const host = 'a' as HostId;
 const engine = engineHere();
-// The machine may be slow.
-Object.assign(limits.history, { conversionWaitMs: 120_000 });
 
 const gauge = (labels: Record<string, string> = {}, unit = '', metric = 'm'): SeriesDefinition => ({
   metric,
@@ -34,10 +31,9 @@ const gauge = (labels: Record<string, string> = {}, unit = '', metric = 'm'): Se
 
 /** Each test runs on blocks, and on the Parquet files of an earlier release. */
 function testBoth(name: string, run: (open: (data: string) => HistoryStore) => Promise<void>): void {
-  const open = (data: string, keepsParquet: boolean) =>
-    openStore({ directory: `${data}/history`, engine, keepsParquet, warn: assert.unreachable });
-  test(`blocks: ${name}`, () => run((data) => open(data, false)));
-  test(`Parquet: ${name}`, () => run((data) => writingParquet(open(data, true))));
+  const open = (data: string) => openStore({ directory: `${data}/history`, engine, warn: assert.unreachable });
+  test(`blocks: ${name}`, () => run(open));
+  test(`Parquet: ${name}`, () => run((data) => writingConverted(open(data))));
 }
 
 function write(store: HistoryStore, part: number, rows: HostRows): Promise<void> {

@@ -48,7 +48,6 @@ function openWriter() {
   const engine = createEngine({
     disk,
     tools: blockTools,
-    parquet: () => Promise.reject(new Error('blocks need no DuckDB')),
   });
   const store = openHistory(data, { engine: shared(engine) });
   /** Returns the number of earlier parts that were read. */

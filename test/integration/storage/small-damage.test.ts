@@ -4,33 +4,18 @@ import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import {
-  HISTORY_LEVELS,
-  type HistoryLevel,
-  type HistoryStore,
-} from '../../../src/actors/storage/history/history-store.ts';
+import { type HistoryLevel, type HistoryStore } from '../../../src/actors/storage/history/history-store.ts';
 import type { Disk } from '../../../src/actors/base/stores/disk/disk.ts';
 import { createNodeDisk } from '../../../src/actors/base/stores/disk/node-disk.ts';
 import { parseFunction } from '../../../src/core/data/compute/functions.ts';
 import { merge } from '../../../src/core/data/compute/partial.ts';
 import type { HostId } from '../../../src/core/base/ids.ts';
-import { STALE } from '../../../src/core/data/series/sample-record.ts';
 import { HOUR_MS } from '../../../src/core/base/text/units.ts';
 import { finish } from '../../../src/core/base/work.ts';
-import {
-  catchUp,
-  filesBelow,
-  LOAD,
-  openHistory,
-  PART,
-  START,
-  storeEntries,
-  storeParts,
-} from '../../support/filled-history.ts';
+import { filesBelow, LOAD, openHistory, PART, START, storeEntries, storeParts } from '../../support/filled-history.ts';
 import { damagedIn, mortalDisk, pair } from '../../support/history-faults.ts';
-import { writingParquet } from '../../support/old-parquet.ts';
-import { FOREVER, noPause, samplesIn } from '../../support/open-store.ts';
-import { hostRows, sampleRecord } from '../../support/rows.ts';
+import { FOREVER, noPause } from '../../support/open-store.ts';
+import { hostRows } from '../../support/rows.ts';
 import { tempDirectory } from '../../support/temp.ts';
 import { until } from '../../support/until.ts';
 
@@ -209,38 +194,5 @@ test('a replica that keeps less takes nothing away, and a block of it that is ad
   cpSync(foreign, foreign.replace(there, here));
   assert.equal(await count(openHistory(here), ['agent']), [PARTS * PART.dense, 'incomplete']);
 });
-
-for (const isConverted of [true, false])
-  test(`a ${isConverted ? 'converted' : 'written'} block is rebuilt from Parquet, unless that is damaged, too`, async () => {
-    const data = tempDirectory('rebuilt');
-    const times = [1, 2, 3, 4, 5, 6].map((second) => START + 1000 * second);
-    const first = openHistory(data);
-    await storeEntries(isConverted ? writingParquet(first) : first, 1, [
-      hostRows('agent', [LOAD], times, [0.1, 0.9126, 3, 4, 5, 6]),
-      sampleRecord(
-        'exporter',
-        [LOAD],
-        [
-          [0, START, Math.PI],
-          [0, START + 15_000, STALE],
-        ],
-      ),
-    ]);
-    const store = openHistory(data, { keepsParquet: true });
-    await catchUp(store);
-    const contents = async () => [await samplesIn(store, { ...RANGE, hosts: hostsOf(BOTH) }), await count(store)];
-    const before = await contents();
-    async function damageAndRepair(level: HistoryLevel): Promise<number> {
-      flipBit(blockIn(data, level));
-      await store.tidy(START);
-      await store.tidy(START);
-      assert.is(damagedIn(store), 1);
-      await catchUp(store);
-      return damagedIn(store);
-    }
-    for (const level of HISTORY_LEVELS) assert.equal([await damageAndRepair(level), await contents()], [0, before]);
-    flipBit(filesBelow(`${data}/history/raw`, '.parquet')[0] ?? '');
-    assert.is(await damageAndRepair('raw'), 1);
-  });
 
 test.run();

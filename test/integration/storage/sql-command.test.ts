@@ -5,17 +5,9 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { STALE } from '../../../src/core/data/series/sample-record.ts';
 import { HOUR_MS } from '../../../src/core/base/text/units.ts';
-import {
-  catchUp,
-  filesBelow,
-  LOAD,
-  openHistory,
-  PART,
-  START,
-  storeEntries,
-  storeParts,
-} from '../../support/filled-history.ts';
-import { writingParquet } from '../../support/old-parquet.ts';
+import { filesBelow, LOAD, openHistory, PART, START, storeEntries, storeParts } from '../../support/filled-history.ts';
+import { addParquet, convert, migrate, turnIntoParquet } from '../../support/old-parquet.ts';
+import { damage } from '../../support/history-faults.ts';
 import { FOREVER } from '../../support/open-store.ts';
 import { hostRows, sampleRecord } from '../../support/rows.ts';
 import { tempDirectory } from '../../support/temp.ts';
@@ -52,23 +44,33 @@ test('shows samples, and summaries of minutes, but neither NaN nor stale markers
   assert.is(await sql(data, 'select [count] as counts, max, last from minutes'), '{"counts":[3],"max":12,"last":12}\n');
 });
 
-test('gives the same rows and types from Parquet, from a half converted history with copies, and from blocks', async () => {
+test('gives the same rows and types from Parquet, from a half converted history and from blocks with copies', async () => {
   const query = `select (select list(samples order by host, time) from samples) as samples, (select typeof(samples) from samples limit 1) as a,
     (select list(minutes order by host, first_time) from minutes) as minutes, (select typeof(minutes) from minutes limit 1) as b`;
   const old = tempDirectory('sql-old');
-  await storeParts(writingParquet(openHistory(old)), 1, 3);
+  await storeParts(openHistory(old), 1, 3);
+  await turnIntoParquet(old);
   const expected = await sql(old, query);
   assert.is((JSON.parse(expected) as { samples: unknown[] }).samples.length, 3 * PART.samples);
 
-  const converting = openHistory(old, { keepsParquet: true });
-  for (let file = 0; file < 3; file++) await converting.catchUp();
+  let left = 3;
+  await migrate(old, { convert: (...call) => (left-- > 0 ? convert(...call) : Promise.reject(new Error('not yet'))) });
   assert.is(await sql(old, query), expected);
 
   const fresh = tempDirectory('sql-blocks');
-  const blocks = openHistory(fresh, { keepsParquet: true });
-  await storeParts(blocks, 1, 3);
-  await catchUp(blocks);
+  await storeParts(openHistory(fresh), 1, 3);
+  await addParquet(fresh);
   assert.is(await sql(fresh, query), expected);
+});
+
+test('leaves out a damaged Parquet file, and says so', async () => {
+  const data = tempDirectory('sql-old');
+  await storeParts(openHistory(data), 1, 2);
+  await turnIntoParquet(data);
+  damage(`${data}/history/raw/shard-0`, '2-');
+  const answer = await sql(data, 'select count(*) as n from samples');
+  assert.match(answer, /the rows of .*2-2\..*\.parquet are missing/);
+  assert.match(answer, `{"n":${PART.samples}}`);
 });
 
 test('has the samples that outlast --retention, and one row for each of their minutes', async () => {

@@ -16,20 +16,19 @@ const left = () => readdirSync(temporary).filter((name) => name.startsWith('vede
 process.env['TMPDIR'] = temporary;
 mkdirSync(`${data}/history`);
 
-test('a broker that stops in the middle of a large merge leaves none', () => {
+test('a conversion that is stopped leaves none', () => {
   const broker = `
     import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-    import { engineProcesses } from './src/actors/transports/host/engine-processes.ts';
-    const child = engineProcesses.spawn({ ready, answer() {}, exited() {} });
-    function ready() {
-      const children = readFileSync('/proc/self/task/' + process.pid + '/children', 'utf8').trim().split(' ');
-      const words = children.flatMap((pid) => readFileSync('/proc/' + pid + '/cmdline', 'utf8').split('\\0'));
-      const directory = words.find((word) => word.includes('vedette-history-'));
-      mkdirSync(directory);
-      writeFileSync(directory + '/merge.tmp', 'rows');
-      child.kill();
-      process.exit(0);
-    }`;
+    import { createConverter } from './src/actors/transports/host/converter-process.ts';
+    const converter = createConverter();
+    await converter.convert('raw', 'missing.parquet', 'draft').catch(() => {});
+    const children = readFileSync('/proc/self/task/' + process.pid + '/children', 'utf8').trim().split(' ');
+    const words = children.flatMap((pid) => readFileSync('/proc/' + pid + '/cmdline', 'utf8').split('\\0'));
+    const directory = words.find((word) => word.includes('vedette-conversion-'));
+    mkdirSync(directory);
+    writeFileSync(directory + '/sort.tmp', 'rows');
+    converter.stop();
+    process.exit(0);`;
   execFileSync(process.execPath, ['--import', 'tsx', '--input-type=module', '--eval', broker]);
   assert.equal(left(), []);
 });

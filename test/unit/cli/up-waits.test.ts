@@ -8,13 +8,14 @@ import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 function startUp() {
   const clock = createVirtualClock();
   const states = new Map(['broker-1', 'agent', 'dashboard'].map((name) => [name, 'starting']));
-  const cluster = { listens: false, isReady: false, ackedRows: 0 };
+  const cluster = { listens: false, isReady: false, ackedRows: 0, filesToConvert: 0 };
   const lines: (string | null)[] = [];
   watchStart({
     clock,
     children: () => [...states].map(([name, state]) => ({ name, state })),
     brokerHttp: new Map([['broker-1', '127.0.0.1:7511']]),
     figuresAt: async () => (cluster.listens ? cluster : null),
+    filesToConvert: () => cluster.filesToConvert,
     isReady: () => cluster.isReady,
     show: (line) => lines.push(line),
   });
@@ -44,6 +45,14 @@ test('a slow start says for what it waits, step by step, and never gives up', as
   assert.equal(await pass(4), ['waiting for the first row (10 min) …']);
   cluster.ackedRows = 1;
   assert.equal(await pass(60), [null]);
+});
+
+test('the conversion of an old history is named, with the files that are left', async () => {
+  const { cluster, pass } = startUp();
+  cluster.filesToConvert = 40;
+  assert.equal(await pass(3), ['waiting for the conversion of 40 history files (3 s) …']);
+  cluster.filesToConvert = 31;
+  assert.equal(await pass(3), ['waiting for the conversion of 31 history files (6 s) …']);
 });
 
 test('a quick start says nothing, also if its first row comes a moment after the address', async () => {

@@ -50,7 +50,7 @@ test('a part whose second file could not be renamed is stored by the next attemp
 });
 
 test('a full disk that prevents copies of files is reported', async () => {
-  const names = ['1-5.20260101T000000Z-20260101T000001Z.00000000.parquet'];
+  const names = ['1-5.20260101T000000Z-20260101T000001Z.00000000.block'];
   const client = { readHistory: async () => vedette.v1.HistoryResponse.encode({ names, next: 6 }).finish() };
   const [b1, b2] = ['b1', 'b2'] as BrokerId[] as [BrokerId, BrokerId];
   const store = { lacks: () => true, adopt: () => Promise.reject(new Error('ENOSPC')) } as Partial<HistoryStore>;

@@ -44,10 +44,6 @@ function createBroker(retention: Retention = FOREVER, options: Partial<StoreOpti
         toMs: START + hour * HOUR_MS - 1_000,
       };
     },
-    async convert(_level, _source, draft) {
-      writeFileSync(draft, ROWS);
-      return WRITTEN;
-    },
     async merge(_files, draft) {
       writeFileSync(draft, ROWS);
       return WRITTEN;
@@ -126,18 +122,18 @@ for (const [paths, hour, missing, withoutList = missing] of LOSSES)
     }
   });
 
-test('the newest samples in Parquet are missed even if their rollups were merged', async () => {
+test('the newest converted samples are missed even if their rollups were merged', async () => {
   const broker = createBroker({ ...FOREVER, rawMs: 24 * HOUR_MS });
-  function writeParquet(level: string, fromHour: number, toHour: number): void {
+  function writeConverted(level: string, fromHour: number, toHour: number): void {
     const entries = { first: 10 * fromHour + 1, last: 10 * toHour };
     const times = { fromMs: START + fromHour * HOUR_MS, toMs: START + toHour * HOUR_MS - 1_000 };
-    const { name } = historyFile({ ...entries, ...times, checksum: WRITTEN.checksum, format: 'parquet' });
-    const folder = `${broker.data}/history/${level}/shard-0`;
+    const { name } = historyFile({ ...entries, ...times, checksum: WRITTEN.checksum, format: 'converted.block' });
+    const folder = `${broker.data}/history/blocks/${level}/shard-0`;
     mkdirSync(folder, { recursive: true });
     writeFileSync(`${folder}/${name}`, ROWS);
   }
-  for (let hour = 0; hour < 7; hour++) writeParquet('raw', hour, hour + 1);
-  writeParquet('minute', 0, 8);
+  for (let hour = 0; hour < 7; hour++) writeConverted('raw', hour, hour + 1);
+  writeConverted('minute', 0, 8);
   assert.is(markedIn(broker.restart()), 'raw 71-80');
   assert.equal([await isComplete(broker.store, 7), await isComplete(broker.store, 8)], [true, false]);
 });

@@ -13,7 +13,6 @@ import { repeat } from '../../../streams/time/repeat.ts';
 import type { Directory } from '../../cluster/shard/directory.ts';
 import type { ShardReaders } from '../../cluster/shard/shard-readers.ts';
 import type { Shard } from '../../cluster/shard/shard.ts';
-import { createCatchingUp } from './catching-up.ts';
 import { createFileExchange, type FileExchange } from './files/file-exchange.ts';
 import { createHistoryQueries, type HistoryQueries } from './history-queries.ts';
 import { createHistoryRoom, type HistoryRoom } from './history-room.ts';
@@ -53,7 +52,6 @@ function gapFigures({ missingFiles, acceptedFiles, copyingShards }: HistoryGaps)
 export interface BrokerHistory extends HistoryQueries {
   figures(): HistoryFigures;
   gaps(): HistoryGaps;
-  readonly unconverted: HistoryStore['unconverted'];
   /** See `HistoryStore.acceptLoss`. The search for copies goes on. */
   acceptLoss(): Promise<number>;
   /** The time of the newest sample in the files of a shard; 0 if there are none. */
@@ -131,7 +129,6 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
   let fullInMs = HORIZON_MS;
   let stopped = false;
   const queueWrite = createWriteQueue();
-  const catchingUp = createCatchingUp(store, queueWrite, ports.warn);
 
   /** False if the shard has moved away, or if its log lacks entries that are not stored, because this broker has received a snapshot. */
   const isCurrent = ({ shard, next }: ShardHistory): boolean =>
@@ -157,7 +154,6 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
     const own = { id: name, shard, readers, store, partValuesMax: valuesMax, random: ports.random.fork(name) };
     const copy = copyPartOf(shard, { self: directory.self, ask: exchange.ask, store, clock: ports.clock });
     histories.set(shard.id, createShardHistory({ ...ports, ...own, queueWrite, copyPart: copy }));
-    catchingUp.run();
   }
 
   /**
@@ -231,7 +227,6 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
   );
   const tidying = repeat(ports.clock, limits.history.tidyMs, () => {
     followShards();
-    catchingUp.run();
     for (const history of histories.values()) {
       // A shard without new entries may still have some to read.
       history.follow();
@@ -243,13 +238,12 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
 
   return {
     figures: () => ({
-      ...writingFigures([...histories.values()], tidyProblem || catchingUp.problem()),
+      ...writingFigures([...histories.values()], tidyProblem),
       ...gapFigures(gapsOf(store, directory, isPlanned)),
       isRemovingEarly: ports.clock.now() - store.usage().removedEarlyAtMs < removedEarlyMs,
       daysUntilFull: Math.round((10 * fullInMs) / DAY_MS) / 10,
     }),
     gaps: () => gapsOf(store, directory, isPlanned),
-    unconverted: store.unconverted,
     acceptLoss: () => store.acceptLoss([...directory.shards.keys()]),
     ...createHistoryQueries({ store, histories, shards: () => directory.shards, clock: ports.clock }),
     storedThroughMs: (shard) => store.files(shard, 'raw').reduce((newest, { toMs }) => Math.max(newest, toMs), 0),
@@ -262,7 +256,6 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
     answer: async (request) => room.answer(request) ?? exchange.answer(request),
     stop() {
       stopped = true;
-      catchingUp.stop();
       changes.unsubscribe();
       unlisten();
       tidying.cancel();
@@ -305,10 +298,7 @@ const writingFigures = (histories: readonly ShardHistory[], tidyProblem: string)
 async function allHostsIn(store: HistoryStore, shard: ShardId): Promise<readonly HostId[] | null> {
   const found = await store.hosts([shard], 0, Number.MAX_SAFE_INTEGER - 1).catch(() => null);
   const markers = HISTORY_LEVELS.map((level) => store.missing(shard, level));
-  const isConverted = store.unconverted() === 0;
-  return markers.some(({ damaged, accepted }) => damaged.length > accepted.length) || !isConverted
-    ? null
-    : (found?.hosts[0] ?? null);
+  return markers.some(({ damaged, accepted }) => damaged.length > accepted.length) ? null : (found?.hosts[0] ?? null);
 }
 
 /** True if the log begins after entries whose rows may not be in the files here. */

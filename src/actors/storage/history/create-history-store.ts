@@ -10,7 +10,6 @@
 // Invariants
 //   1. A part is stored when its minute file has its final name. Until then its raw file is not used, and a restart removes that file.
 //   2. Each file begins at the entry after the previous one, and retention removes them in this order. So a gap means that a file was lost.
-//   3. New files are blocks. Parquet files of earlier releases, also those from other brokers, are converted before a query reads them.
 import type { BlockTools } from '../../../core/data/blocks/format.ts';
 import { hasCode } from '../../../core/base/errors.ts';
 import { type FileTimes, mayHave } from '../../../core/data/history/files.ts';
@@ -24,14 +23,12 @@ import type { Clock } from '../../../streams/time/clock.ts';
 import type { Disk } from '../../base/stores/disk/disk.ts';
 import { adopt } from './files/adoption.ts';
 import { AllFiles } from './files/all-files.ts';
-import { Conversion } from './conversion.ts';
 import { EarlyRemovals } from './files/early-removals.ts';
 import { expire } from './files/expiry.ts';
 import type { HistoryEngine } from './engine/history-engine.ts';
 import { HISTORY_LEVELS as LEVELS, type HistoryLevel, type HistoryStore } from './history-store.ts';
 import { mergeSmallFiles } from './files/merging.ts';
 import { OwnRepair } from './files/own-repair.ts';
-import { ParquetCopy } from './parquet-copy.ts';
 import { chunksOf } from './part-chunks.ts';
 import { createScrubber } from './files/scrubber.ts';
 import { createStoreQueries, blocksFor } from './store-queries.ts';
@@ -45,8 +42,6 @@ export interface HistoryStorePorts {
   readonly tools: BlockTools;
   readonly clock: Clock;
   readonly retention: Retention;
-  /** `--parquet on`. */
-  readonly keepsParquet: boolean;
   readonly warn: (message: string) => void;
 }
 
@@ -55,8 +50,6 @@ export function createHistoryStore(ports: HistoryStorePorts): HistoryStore {
   const lists = ports.lists ?? `${directory}/lists`;
   const all = new AllFiles({ disk, directory, lists, warn, hasSizeLimit: Number.isFinite(retention.bytesMax) });
   const earlyRemovals = new EarlyRemovals(disk, lists, retention);
-  const copy = new ParquetCopy(all, ports);
-  const conversion = new Conversion(all, copy, ports);
   const repair = new OwnRepair(all, ports);
   const scrub = createScrubber(disk, ports.tools.crc32c);
   const removedBeforeMs = () => Math.max(0, ...all.shards().map((files) => files.keptFrom('raw')));
@@ -81,10 +74,8 @@ export function createHistoryStore(ports: HistoryStorePorts): HistoryStore {
         earlyRemovals.note(now, removedBeforeMs(), warn);
     };
     const jobs = [
-      async () => copy.trim(),
       expireWhere(true),
       expireWhere(false),
-      async () => copy.trim(),
       ...all.shards().map((files) => () => mergeSmallFiles(all, files, ports)),
       findDamage,
       () => repair.readAgain(),
@@ -101,7 +92,7 @@ export function createHistoryStore(ports: HistoryStorePorts): HistoryStore {
     usage: () => ({ bytes: all.bytes(), removedBeforeMs: removedBeforeMs(), removedEarlyAtMs: earlyRemovals.lastAtMs }),
     storedThrough: (shard) => all.of(shard).storedThrough,
     progress: (shard) => all.of(shard),
-    store: (...part) => storePart(all, conversion, ports, ...part),
+    store: (...part) => storePart(all, ports, ...part),
     shards: () => all.onDisk(),
     drop: (shard) => all.of(shard).drop(),
     files: (shard, level) => all.of(shard).filesOf(level),
@@ -119,16 +110,13 @@ export function createHistoryStore(ports: HistoryStorePorts): HistoryStore {
     },
     timeUntilFull(now) {
       const filesOf = (level: HistoryLevel) => all.shards().flatMap((files) => files[level].files);
-      const roomBytes = all.freeBytes() + all.bytes('copies');
-      return timeUntilFull({ raw: filesOf('raw'), minute: filesOf('minute') }, retention, roomBytes, now);
+      return timeUntilFull({ raw: filesOf('raw'), minute: filesOf('minute') }, retention, all.freeBytes(), now);
     },
     lacks: (shard, level, file) => all.of(shard)[level].lacks(file),
     readFile: (shard, level, name, offset) => all.of(shard)[level].read(name, offset, limits.history.copyBytes),
     adopt: (...file) => adopt(all, ports, ...file),
     tidy,
-    catchUp: async () => (await conversion.next()) || (await copy.next()) || repair.next(),
-    unconverted: () => conversion.waiting().length,
-    ...createStoreQueries(all, conversion, ports),
+    ...createStoreQueries(all, ports),
     stop: () => engine.stop(),
   };
 }
@@ -141,7 +129,6 @@ function ignoreDamage(error: unknown): false {
 
 async function storePart(
   all: AllFiles,
-  conversion: Conversion,
   { engine, tools }: HistoryStorePorts,
   ...[shard, part, rows, copy]: Parameters<HistoryStore['store']>
 ): Promise<void> {
@@ -163,18 +150,16 @@ async function storePart(
       range.endMs = Math.max(range.endMs, chunk.toMs);
       await engine.add(name, chunks++, chunk);
     }
-    await conversion.forWrite(files, range, isNear);
   } catch (error) {
     engine.forget(name).catch(() => {});
     throw error;
   }
-  const format = 'block';
-  const drafts = { raw: files.raw.draftOf(entries, format), minute: files.minute.draftOf(entries, format) };
+  const drafts = { raw: files.raw.draftOf(entries), minute: files.minute.draftOf(entries) };
   const written = await all.reading(() =>
     engine.write({ name, chunks }, drafts, blocksFor(files, range).filter(isNear)),
   );
   if (written === null) return;
-  const stored = { ...entries, fromMs: written.fromMs, toMs: written.toMs, gap: part.gap, format } as const;
+  const stored = { ...entries, fromMs: written.fromMs, toMs: written.toMs, gap: part.gap, format: 'block' } as const;
   for (const level of LEVELS) await files[level].publish(drafts[level], sizedFile(stored, written[level]));
   await files.trySave();
 }

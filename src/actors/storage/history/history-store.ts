@@ -149,7 +149,7 @@ export interface HistoryStore {
    * reaches back as far as rollups do. @throws like `samples`.
    */
   series(query: HistorySeries, pace: Pace): Promise<FoundSeries | TooMany>;
-  /** False if rows of the range have expired at both levels, or are in files that are damaged or not converted yet. Both ends are inclusive. */
+  /** False if rows of the range have expired at both levels, or are in files that are damaged. Both ends are inclusive. */
   hasAll(shards: readonly ShardId[], startMs: Millis, endMs: Millis): boolean;
   /** The hosts in the files that overlap with a range. @throws like `read`. */
   hosts(shards: readonly ShardId[], startMs: Millis, endMs: Millis): Promise<FiledHosts>;
@@ -178,9 +178,5 @@ export interface HistoryStore {
    * @param stays false for a shard that moves away. Such shards have a size limit of their own, because they need their room only briefly.
    */
   tidy(now: Millis, latestMs?: Millis, stays?: (shard: ShardId) => boolean): Promise<void>;
-  /** Converts one Parquet file, writes one file of the copy in Parquet, or repairs a block from it. Returns false if there is nothing to do now. */
-  catchUp(): Promise<boolean>;
-  /** The number of Parquet files that wait for their conversion. */
-  unconverted(): number;
   stop(): void;
 }

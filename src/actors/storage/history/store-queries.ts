@@ -12,11 +12,16 @@ import { readRows } from './blocks/read-rows.ts';
 import { minutesOf, reduceBlocks } from './blocks/reduce-blocks.ts';
 import { selectSamples } from './blocks/select-samples.ts';
 import { latest, type ShardBlocks } from './blocks/shard-blocks.ts';
-import { type Conversion, isUnconverted, neededFor, type Range } from './conversion.ts';
 import type { HistoryStorePorts } from './create-history-store.ts';
 import type { StoredFile } from './files/history-folder.ts';
 import { HISTORY_LEVELS as LEVELS, type HistoryStore } from './history-store.ts';
 import type { ShardFiles } from './files/shard-files.ts';
+
+/** Both inclusive. */
+interface Range {
+  readonly startMs: Millis;
+  readonly endMs: Millis;
+}
 
 type StoreQueries = Pick<HistoryStore, 'hasAll' | 'hosts' | 'read' | 'reduce' | 'samples' | 'series'>;
 
@@ -25,7 +30,7 @@ export const blocksFor = (files: ShardFiles, { startMs, endMs }: Range): StoredF
   LEVELS.flatMap((level) =>
     [...files.filesOf(level), ...files[level].remains().filter(({ last }) => last <= files.storedThrough)]
       .sort((a, b) => a.first - b.first)
-      .filter((file) => !isUnconverted(file) && mayHave(file, startMs, endMs + 1)),
+      .filter((file) => mayHave(file, startMs, endMs + 1)),
   );
 
 /** The last time of the range that one of these files may have; null if there is none. */
@@ -39,7 +44,7 @@ const damagedThrough = (files: ShardFiles, range: Range): Millis | null =>
 
 /** The last time of the range of which retention has left nothing; null if there is none. */
 function removedThrough(files: ShardFiles, { startMs, endMs }: Range): Millis | null {
-  // The level `raw` of a Parquet file has all samples, also those whose rollups have expired.
+  // A converted block of the level `raw` has all samples, also those whose rollups have expired.
   const hasLasting = files.minute.missing.expired?.format === 'block';
   const keptFromMs = Math.min(files.keptFrom('minute'), hasLasting ? Number.POSITIVE_INFINITY : files.keptFrom('raw'));
   return keptFromMs > 0 && startMs < keptFromMs ? Math.min(keptFromMs - 1, endMs) : null;
@@ -49,21 +54,13 @@ function shardBlocks(files: ShardFiles, range: Range, read: BlockRead): ShardBlo
   const blocks = blocksFor(files, range);
   const samplesFromMs = files.keptFrom('raw');
   const rollupsFromMs = files.keptFrom('minute');
-  const unconverted = files.filesOf('minute').filter(isUnconverted);
   // A copy may replace a damaged file during the read, but too late for it.
-  const atStart = latest(
-    removedThrough(files, range),
-    lastIn([...files.raw.lost(), ...files.minute.lost()], range),
-    lastIn(
-      neededFor(files, range).map(({ file }) => file),
-      range,
-    ),
-  );
+  const atStart = latest(removedThrough(files, range), lastIn([...files.raw.lost(), ...files.minute.lost()], range));
   return {
     blocks,
     samplesFromMs: minuteOf(samplesFromMs + MINUTE_MS - 1),
     hasAllRollups:
-      lastIn([...files.minute.missing.damaged, ...unconverted], range) === null &&
+      lastIn(files.minute.missing.damaged, range) === null &&
       rollupsFromMs <= Math.max(0, samplesFromMs, range.startMs),
     missingThroughMs: () =>
       latest(
@@ -78,16 +75,11 @@ function shardBlocks(files: ShardFiles, range: Range, read: BlockRead): ShardBlo
   };
 }
 
-export function createStoreQueries(
-  all: AllFiles,
-  conversion: Conversion,
-  { disk, tools, clock }: HistoryStorePorts,
-): StoreQueries {
+export function createStoreQueries(all: AllFiles, { disk, tools, clock }: HistoryStorePorts): StoreQueries {
   const cache = new BlockCache(disk, tools);
 
-  async function begin(ids: readonly ShardId[], range: Range, pace: Pace) {
+  function begin(ids: readonly ShardId[], range: Range, pace: Pace) {
     const files = ids.map((id) => all.of(id));
-    await conversion.forQuery(files, range);
     const { setAside, end } = all.use(files);
     const read = new BlockRead(cache, pace, setAside);
     return { read, shards: files.map((own) => shardBlocks(own, range, read)), end };
@@ -99,7 +91,7 @@ export function createStoreQueries(
     pace: Pace,
     ask: (read: BlockRead, shards: ShardBlocks[]) => Promise<T>,
   ): Promise<T> {
-    const { read, shards, end } = await begin(ids, range, pace);
+    const { read, shards, end } = begin(ids, range, pace);
     return ask(read, shards).finally(end);
   }
 
@@ -108,10 +100,7 @@ export function createStoreQueries(
       ids.every((id) => {
         const files = all.of(id);
         const range = { startMs, endMs };
-        return (
-          latest(removedThrough(files, range), damagedThrough(files, range)) === null &&
-          neededFor(files, range).length === 0
-        );
+        return latest(removedThrough(files, range), damagedThrough(files, range)) === null;
       }),
     reduce(query, pace) {
       const [startMs, endMs] = minutesOf(query);
@@ -121,7 +110,7 @@ export function createStoreQueries(
       reading([query.shard], query, pace, (read, [shard]) => readRows(read, shard as ShardBlocks, query)),
     series: (query, pace) => reading(query.shards, query, pace, (read, shards) => listSeries(read, shards, query)),
     async samples(query, pace) {
-      const { read, shards, end } = await begin([query.shard], query, pace);
+      const { read, shards, end } = begin([query.shard], query, pace);
       const found = await selectSamples(read, shards[0] as ShardBlocks, query).catch((error: unknown) => {
         end();
         throw error;

@@ -1,13 +1,8 @@
 // Starts the engine: the child process that writes a broker's history (history/engine).
 import { fork } from 'node:child_process';
-import { randomUUID } from 'node:crypto';
-import { rm } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { EngineAnswer } from '../../storage/history/engine/engine-messages.ts';
 import type { EngineProcesses } from '../../storage/history/engine/engine-client.ts';
-import { removeBusyDirectory } from '../../base/stores/disk/remove-busy-directory.ts';
 
 const isSource = import.meta.url.endsWith('.ts');
 const program = fileURLToPath(new URL(`../../storage/history/engine/main.${isSource ? 'ts' : 'js'}`, import.meta.url));
@@ -18,17 +13,13 @@ const OUTPUT_KEPT = 4_000;
 export const engineProcesses: EngineProcesses = {
   parentBytes: () => process.memoryUsage.rss(),
   spawn(on) {
-    const temporary = join(tmpdir(), `vedette-history-${randomUUID()}`);
-    // A broker that stops does not wait for the end of the child.
-    const removeNow = () => removeBusyDirectory(temporary);
-    process.on('exit', removeNow);
-    const child = fork(program, [temporary], {
+    const child = fork(program, {
       // Sends typed arrays as binary data. JSON would be much slower.
       serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
       // Most objects of a file live until it is written, so a larger young generation would only take memory. So would a heap for each thread.
       env: { MALLOC_ARENA_MAX: '1', ...process.env },
-      execArgv: ['--expose-gc', ...THRIFTY_GC, '--max-semi-space-size=4', ...(isSource ? ['--import', 'tsx'] : [])],
+      execArgv: [...THRIFTY_GC, '--max-semi-space-size=4', ...(isSource ? ['--import', 'tsx'] : [])],
     });
     let errorOutput = '';
     child.stderr?.on('data', (chunk: Buffer) => {
@@ -43,7 +34,6 @@ export const engineProcesses: EngineProcesses = {
       const error = errorOutput.split('\n').find((line) => line.includes('Error:'));
       if (!isOver) on.exited(error ?? reason);
       isOver = true;
-      rm(temporary, { recursive: true, force: true }, () => process.off('exit', removeNow));
     };
     // 'close' comes after the error output was read, 'exit' may come before.
     child.on('close', (code, signal) => end(signal === null ? `exit code ${code}` : `killed by ${signal}`));

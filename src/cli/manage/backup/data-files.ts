@@ -19,10 +19,10 @@ import {
 } from 'node:fs';
 import { basename, dirname, join, posix } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { HISTORY_LEVELS } from '../../../actors/storage/history/history-store.ts';
-import { isSidecar } from '../../../actors/storage/history/files/level-directories.ts';
+import { createNodeDisk } from '../../../actors/base/stores/disk/node-disk.ts';
+import { foldersOf, isSidecar, readShards } from '../../../actors/storage/history/parquet/old-files.ts';
 import { systemCode, VedetteError } from '../../../core/base/errors.ts';
-import { copiesAmong, parseHistoryFile } from '../../../core/data/history/files.ts';
+import { parseHistoryFile } from '../../../core/data/history/files.ts';
 import { LOST_AND_FOUND } from '../../common/files/names-in.ts';
 import { DISKS_NOTE } from './disks.ts';
 import { SETTINGS_FILE } from './settings.ts';
@@ -39,7 +39,6 @@ export interface OpenFile {
 
 /** It is overwritten in place. So its copy would be ahead of the log's copy, which would then seem to have lost its end. */
 const END_MARK = 'log/end';
-const HISTORY_FILE = /^history\/(?:blocks\/)?(raw|minute)\/(shard-\d+)\/(.+)$/;
 const TRIES = 20;
 const PIECE_BYTES = 64 * 1024;
 
@@ -62,25 +61,16 @@ export function openDataFiles(source: string): OpenFile[] {
   throw new VedetteError('UNAVAILABLE', `the files in ${source} keep changing; try again`);
 }
 
-/** Leaves out what only repeats other files: the sidecars of earlier releases, and the copy in Parquet. */
+/** Leaves out what only repeats other files: the sidecars of earlier releases, and the Parquet files that wait for no conversion. */
 function wanted(source: string): string[] {
-  const paths = list(source).filter((path) => !isSidecar(path));
-  const files = paths.flatMap((path) => {
-    const [, level, shard, name = ''] = HISTORY_FILE.exec(path) ?? [];
-    const file = parseHistoryFile(name);
-    return file === null ? [] : { ...file, path, level, shard };
-  });
-  const copies = new Set<string>();
-  for (const shard of new Set(files.map((file) => file.shard))) {
-    const own = files.filter((file) => file.shard === shard);
-    const split = own.filter(({ format }) => format === 'block');
-    for (const level of HISTORY_LEVELS) {
-      const ofLevel = own.filter((file) => file.level === level);
-      const found = copiesAmong(ofLevel, split);
-      for (const file of ofLevel) if (found.has(file)) copies.add(file.path);
-    }
-  }
-  return paths.filter((path) => !copies.has(path));
+  const unused = new Set(
+    foldersOf(readShards(createNodeDisk(), source)).flatMap(({ path, names, waiting }) =>
+      names
+        .filter((name) => name.endsWith('.parquet') && !waiting.some((file) => file.name === name))
+        .map((name) => join(path, name)),
+    ),
+  );
+  return list(source).filter((path) => !isSidecar(path) && !unused.has(join(source, path)));
 }
 
 /** The files of a broker, without locks and unfinished ones. Follows links, because the history may be on another disk. */

@@ -1,6 +1,9 @@
 // Finds the history that the copy of a broker's data lacks.
 import { join, relative } from 'node:path';
 import type { RecoveryPlan } from '../../../actors/cluster/control/recovery.ts';
+import { adoptOldFiles } from '../../../actors/broker/migrations/history.ts';
+import { waitingFiles } from '../../../actors/storage/history/parquet/old-files.ts';
+import { asBlockName } from '../../../core/migrations/parquet-names.ts';
 import { checkFile } from '../../../actors/storage/history/parquet/check-files.ts';
 import { HISTORY_LEVELS } from '../../../actors/storage/history/history-store.ts';
 import { historyDirectories, ShardFiles } from '../../../actors/storage/history/files/shard-files.ts';
@@ -38,6 +41,9 @@ export async function damagedFiles(target: string, files: readonly OpenFile[]): 
 export function missingHistory(target: string, { plan, recovery }: OpenCopy, identity: Identity): MissingHistory {
   const { broker } = identity;
   const ports = { ...historyDirectories(target), disk: diskOfCopy(), hasSizeLimit: true, afterReads() {}, warn() {} };
+  // The copy may be of an earlier release. Its Parquet files are no loss, although the history misses their blocks.
+  adoptOldFiles(ports.disk, target);
+  const waiting = new Set(waitingFiles(ports.disk, target).map(({ name }) => asBlockName(name)));
   const problems: string[] = [];
   const accepted: string[] = [];
   const uncopied: GroupId[] = [];
@@ -51,9 +57,9 @@ export function missingHistory(target: string, { plan, recovery }: OpenCopy, ide
     if (isUncopied) uncopied.push(group);
     for (const level of HISTORY_LEVELS) {
       const { damaged, accepted: given } = files[level].missing;
-      const lost = damaged.filter((file) => !given.includes(file));
+      const lost = damaged.filter((file) => !given.includes(file) && !waiting.has(file.name));
       const textOf = (some: readonly HistoryFile[]) =>
-        `${filesText(some.length)} in ${relative(target, files[level].directories.directoryOf(some[0]?.name ?? ''))}, with rows ${rangeText(timesOfFiles(some))}: ${shortList(
+        `${filesText(some.length)} in ${relative(target, files[level].directory.path)}, with rows ${rangeText(timesOfFiles(some))}: ${shortList(
           some.map(({ name }) => name),
           NAMED_MAX,
         )}`;

@@ -15,7 +15,7 @@ import { certsFlag, credentialsOf } from '../../common/connect.ts';
 import { checkFlag, type Command, publicHostFlag, storageFlag, type Values } from '../../common/flags.ts';
 import { logFormatFlag } from '../../common/process/log.ts';
 import { memoryBytesOf } from './memory-flag.ts';
-import { chooseParquet, parquetFlag } from './parquet-flag.ts';
+import { parquetFlag, parquetOf } from './parquet-flag.ts';
 import { remoteWriteFlags, remoteWriteOf } from './remote-write.ts';
 import { retentionOf } from './retention.ts';
 
@@ -135,7 +135,7 @@ export async function settingsOf(values: Values, disk: Disk) {
     remoteWriteTarget: await remoteWriteOf(values),
     memoryBytes: memoryBytesOf(values),
     retention: retentionOf(values, historyDirectories(directory).directory),
-    keepsParquet: chooseParquet(values, disk, directory),
+    parquet: parquetOf(values),
     raft: raftOptionsOf(values),
   };
 }

@@ -48,6 +48,7 @@ import { sizeHeapByLoad } from '../../common/process/heap-growth.ts';
 import { limitInlining } from '../../common/process/inlining.ts';
 import { compactHeapAfterStart } from '../../common/process/compact-heap.ts';
 import { noteRetention } from './last-retention.ts';
+import { convertHistory } from './parquet-flag.ts';
 import { say, warn } from '../../common/process/log.ts';
 import {
   announce,
@@ -120,6 +121,7 @@ async function runBroker(values: Values): Promise<number> {
       );
   };
   const { identity, log, ...opened } = openBrokerDirectory(ports, id, start, () => randomName(16), checkIdentity);
+  await convertHistory(directory, settings.parquet);
   tuneV8(clock, () => Object.keys(identity.identity.memberList.members).length === 1);
   noteRetention(directory, values, warn);
   const snapshots = openSnapshots({
@@ -183,7 +185,6 @@ async function runBroker(values: Values): Promise<number> {
       tools: blockTools,
       clock,
       retention: settings.retention,
-      keepsParquet: settings.keepsParquet(),
       warn,
     }),
     ...settings.remoteWriteTarget,

@@ -1,36 +1,51 @@
-// `--parquet on|off`: whether a broker keeps a copy of its history in Parquet.
-import type { Disk } from '../../../actors/base/stores/disk/disk.ts';
-import { holdsIdentity } from '../../../actors/base/stores/identity.ts';
+// `--parquet on|off`, and the conversion of the Parquet files of earlier releases, which the flag is about.
+import { migrateHistory } from '../../../actors/broker/migrations/history.ts';
+import { createNodeDisk } from '../../../actors/base/stores/disk/node-disk.ts';
+import { createConverter } from '../../../actors/transports/host/converter-process.ts';
+import { createRealClock } from '../../../streams/time/real-clock.ts';
 import { type Flag, isOn, type Values } from '../../common/flags.ts';
+import { say, warn } from '../../common/process/log.ts';
+import { stopSignal } from '../../common/process/process.ts';
 
 export const parquetFlag: Flag = {
   value: 'on|off',
-  help: 'keep a copy of the history in Parquet (default: off, but on for a data directory of a release without blocks)',
+  help: 'off deletes the Parquet files of earlier releases once they are converted (default: they stay)',
 };
 
-/** An empty file. Earlier releases did not write it, and programs may read the Parquet files of those. */
-const MARKER = 'parquet-off-by-default';
-
 /** Returns undefined without the flag. @throws VedetteError INVALID_ARGUMENT */
-const parquetOf = (values: Values): boolean | undefined =>
+export const parquetOf = (values: Values): boolean | undefined =>
   values.optional('parquet') === undefined ? undefined : isOn(values, 'parquet');
-
-/** Call it before the data directory is created, and the function that it returns afterwards. That tells whether to keep the copy. */
-export function chooseParquet(values: Values, disk: Disk, directory: string): () => boolean {
-  const given = parquetOf(values);
-  const isNew = !holdsIdentity(disk, directory);
-  const marker = `${directory}/${MARKER}`;
-  return () => {
-    if (isNew && !disk.exists(marker)) {
-      disk.open(marker, 'create').close();
-      disk.syncDirectory(directory);
-    }
-    return given ?? !disk.exists(marker);
-  };
-}
 
 /** Passes the flag to the brokers of `vedette up`. */
 export function passParquet(values: Values): void {
   const given = parquetOf(values);
   if (given !== undefined) process.env['VEDETTE_PARQUET'] = given ? 'on' : 'off';
+}
+
+/** Call it under the lock of the data directory. A signal during a conversion ends the process. @param parquet the flag. */
+export async function convertHistory(data: string, parquet: boolean | undefined): Promise<void> {
+  if (parquet === true)
+    warn('--parquet on no longer keeps a copy of the history up to date. Run "vedette export DIR" by a timer');
+  const converter = createConverter();
+  let stopping: Promise<void> | undefined;
+  let isOver = false;
+  function stop(reason: string): void {
+    if (isOver) return;
+    say(`stopping: ${reason}. The conversion goes on at the next start`);
+    converter.stop();
+    process.exit(0);
+  }
+  await migrateHistory({
+    disk: createNodeDisk(),
+    data,
+    convert(...call) {
+      stopping ??= stopSignal().then(stop);
+      return converter.convert(...call);
+    },
+    deletesParquet: parquet === false,
+    clock: createRealClock(),
+    say,
+    warn,
+  }).finally(converter.stop);
+  isOver = true;
 }

@@ -1,6 +1,7 @@
 // Turns the flags of `vedette up` into its processes, with their arguments and addresses.
 import { join } from 'node:path';
 import type { ChildSpec } from '../../../actors/base/processes/supervisor.ts';
+import { waitingFiles } from '../../../actors/storage/history/parquet/old-files.ts';
 import type { Disk } from '../../../actors/base/stores/disk/disk.ts';
 import { parseBasePath } from '../../../actors/transports/http/base-path.ts';
 import { invalidArgument } from '../../../core/base/errors.ts';
@@ -29,6 +30,7 @@ export interface Plan {
   /** Founders that have left the cluster, and are not started. */
   readonly gone: readonly string[];
   readonly logs: string;
+  readonly filesToConvert: () => number;
   readonly redis: OwnRedis | null;
   readonly allowsFaults: boolean;
 }
@@ -160,6 +162,7 @@ export function planOf(values: Values, data: string, disk: Disk, redis: OwnRedis
     replicas,
     gone: [...left],
     logs: join(data, 'logs'),
+    filesToConvert: () => ids(founders).flatMap((id) => waitingFiles(disk, join(data, id))).length,
     redis,
     allowsFaults,
   };

@@ -189,6 +189,7 @@ async function supervise(plan: Plan, hasLeft: (id: string) => boolean): Promise<
     children: () => supervisor.children,
     brokerHttp: plan.brokerHttp,
     figuresAt: (address) => ask(address, '/api/v1/cluster/metrics', LOOK_TIMEOUT_MS),
+    filesToConvert: plan.filesToConvert,
     isReady: () => isReady,
     show: (line) => screen.waiting(line),
   });

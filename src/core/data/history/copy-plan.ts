@@ -1,4 +1,4 @@
-// Says which Parquet files stand for the blocks of a shard: in the copy that a broker keeps, and in an export.
+// Says which Parquet files stand for the blocks of a shard in an export.
 //
 // A Parquet file of samples has those of both levels. So it stands for the blocks of both that share entries, usually one of each.
 import { type FileTimes, type HistoryFile, type Part } from './files.ts';
@@ -7,8 +7,6 @@ import { mergedTimes } from './merge-plan.ts';
 export interface PlannedCopy<File> extends Part, FileTimes {
   /** First those of the level `raw`, then those of `minute`. */
   readonly blocks: readonly File[];
-  /** True if it has only lasting samples, because the others have expired. */
-  readonly isOld: boolean;
 }
 
 function plannedOf<File extends HistoryFile>(raw: readonly File[], minute: readonly File[]): PlannedCopy<File> {
@@ -18,7 +16,6 @@ function plannedOf<File extends HistoryFile>(raw: readonly File[], minute: reado
     last: Math.max(...blocks.map(({ last }) => last)),
     ...mergedTimes(blocks),
     blocks,
-    isOld: raw.length === 0,
   };
 }
 
@@ -44,6 +41,6 @@ export function planCopies<File extends HistoryFile>(
         files.filter((file) => !ofRaw.has(file)),
       ),
     ),
-    minute: minute.map((file) => ({ ...plannedOf([], [file]), isOld: false })),
+    minute: minute.map((file) => plannedOf([], [file])),
   };
 }

@@ -35,7 +35,7 @@ export interface FileTimes {
 
 /**
  * `block`: each series is in the files of one level, or in both (history/engine/write-part.ts). So the two files of a part belong together.
- * `parquet`: what releases up to 0.3.0 read. One level has all samples, and the other all rollups.
+ * `parquet`: a file of an export, or of an earlier release. No running history has one. One level has all samples, and the other all rollups.
  * `converted.block`: the contents of one such file as a block.
  */
 export type FileFormat = 'block' | 'parquet' | 'converted.block';
@@ -139,20 +139,4 @@ export function sortFiles<File extends HistoryFile>(
     else current.push(file);
   }
   return { current, leftovers };
-}
-
-/** The files of the format `block` among some names, also those that are only markers now. */
-export const splitIn = (names: readonly string[]): HistoryFile[] =>
-  names
-    .flatMap((name) => parseHistoryFile(name.replace(/\.(?:damaged|expired)$/, '')) ?? [])
-    .filter(({ format }) => format === 'block');
-
-/**
- * The Parquet files of one level that are only copies of blocks.
- * @param split `splitIn` of both levels of the shard. The entries of these were never in a Parquet file of their own.
- */
-export function copiesAmong(all: readonly HistoryFile[], split: readonly Part[]): Set<HistoryFile> {
-  const blocks = all.filter(({ format }) => format !== 'parquet');
-  const isCopy = (file: HistoryFile) => split.some((one) => overlaps(one, file)) || covers(blocks, file);
-  return new Set(all.filter((file) => file.format === 'parquet' && isCopy(file)));
 }

@@ -9,7 +9,7 @@ export interface TimedBlock extends BlockFile, FileTimes {}
 export interface ShardBlocks extends KeptRange {
   /** Those that may have times in the range: first the level `raw`, then `minute`, each in the order of the log. So later marks come later. */
   readonly blocks: readonly TimedBlock[];
-  /** The last time of the range for which files are damaged, not converted yet, or have expired at both levels; null if there is none. */
+  /** The last time of the range for which files are damaged, or have expired at both levels; null if there is none. */
   missingThroughMs(): Millis | null;
 }
 

@@ -54,9 +54,6 @@ export function createEngineClient(ports: EngineClientPorts): EngineClient {
     write: method('write'),
     forget: method('forget'),
     merge: method('merge'),
-    convert: method('convert'),
-    rebuild: method('rebuild'),
-    copy: method('copy'),
     stop: caller.stop,
   };
 }

@@ -1,40 +1,24 @@
-// The history engine: writes and merges blocks, and leaves Parquet to parquet/, which it loads on demand.
-import type { BlockTools } from '../../../../core/data/blocks/format.ts';
+// The history engine: writes and merges blocks.
 import { unavailable } from '../../../../core/base/errors.ts';
-import type { Disk } from '../../../base/stores/disk/disk.ts';
 import { BlockCache } from '../blocks/block-cache.ts';
 import type { HistoryEngine } from './history-engine.ts';
 import { entriesOf, type PartChunk } from '../part-chunks.ts';
 import { freshRuns } from './fresh-runs.ts';
 import { mergeBlocks } from './merge-blocks.ts';
-import { rebuildBlock } from './rebuild-block.ts';
+import type { BlockPorts } from './write-block.ts';
 import { writePart } from './write-part.ts';
-
-/** See `HistoryEngine`. */
-export interface ParquetEngine {
-  readonly convert: HistoryEngine['convert'];
-  readonly copy: HistoryEngine['copy'];
-}
-
-export interface EnginePorts {
-  readonly disk: Disk;
-  readonly tools: BlockTools;
-  readonly parquet: () => Promise<ParquetEngine>;
-}
 
 const NO_ROOM: Float64Array = new Float64Array(0);
 /** A slightly larger part then fits into the same room. Pages take no memory until they are used. */
 const ROOM_FACTOR = 1.25;
 
-export function createEngine(ports: EnginePorts): HistoryEngine {
+export function createEngine(ports: BlockPorts): HistoryEngine {
   const { disk, tools } = ports;
   const parts = new Map<string, PartChunk[]>();
   /** Live samples overlap with the last block or two, and those of an import with the same few again and again. */
   const stored = new BlockCache(disk, tools);
   /** The room for the samples of the last part. Taking megabytes anew for each part costs page faults and a full garbage collection. */
   let spare = NO_ROOM;
-  let loaded: Promise<ParquetEngine> | undefined;
-  const parquet = () => (loaded ??= ports.parquet());
 
   return {
     async add(part, chunk, rows) {
@@ -61,14 +45,5 @@ export function createEngine(ports: EnginePorts): HistoryEngine {
       parts.delete(part);
     },
     merge: (files, path) => mergeBlocks(ports, files, path),
-    convert: async (...args) => (await parquet()).convert(...args),
-    async rebuild(source, other, path) {
-      const whole = `${path}.part`;
-      const { bytes } = await (await parquet()).convert('raw', source, whole);
-      return rebuildBlock(ports, { path: whole, bytes, isLasting: false }, other, path).finally(() =>
-        disk.remove(whole),
-      );
-    },
-    copy: async (...args) => (await parquet()).copy(...args),
   };
 }

@@ -31,10 +31,4 @@ export interface HistoryEngine {
   forget(part: string): Promise<void>;
   /** Merges several blocks of one level, which are in the order of the log. */
   merge(files: readonly BlockFile[], path: string): Promise<WrittenFile>;
-  /** Writes a block with exactly the contents of a Parquet file, and compares the two. */
-  convert(level: HistoryLevel, source: string, path: string): Promise<WrittenFile>;
-  /** Writes one block of a part again, from the Parquet file with the part's samples, and its other block. */
-  rebuild(source: string, other: BlockFile, path: string): Promise<WrittenFile>;
-  /** Writes a Parquet file with the samples and marks of these blocks, or with their rollups and those of their lasting samples. */
-  copy(level: HistoryLevel, blocks: readonly BlockFile[], path: string): Promise<WrittenFile>;
 }

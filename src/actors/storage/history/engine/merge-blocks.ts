@@ -6,13 +6,12 @@ import { areInOrder, byFirstTime } from '../../../../core/data/blocks/unpacker.t
 import { joinMinutes } from '../../../../core/data/history/join-minutes.ts';
 import { allSeries, type WholeSeries } from '../blocks/all-series.ts';
 import { BlockCache } from '../blocks/block-cache.ts';
-import type { EnginePorts } from './engine.ts';
-import { writeBlock } from './write-block.ts';
+import { type BlockPorts, writeBlock } from './write-block.ts';
 
 /** The head of such a chunk and its row in the index take a hundredth of a byte for each value. */
 const LONG_CHUNK = 1024;
 
-export function mergeBlocks(ports: EnginePorts, blocks: readonly BlockFile[], path: string): Promise<WrittenFile> {
+export function mergeBlocks(ports: BlockPorts, blocks: readonly BlockFile[], path: string): Promise<WrittenFile> {
   return writeBlock(ports, path, async (writer) => {
     for await (const series of allSeries(new BlockCache(ports.disk, ports.tools), blocks)) {
       addChunks(writer, series, SAMPLES);

@@ -9,15 +9,14 @@ import { compareTexts } from '../../../../core/data/history/definitions.ts';
 import { rollUp } from '../../../../core/data/history/rollup.ts';
 import { MINUTE_MS } from '../../../../core/base/text/units.ts';
 import type { HistoryLevel } from '../history-store.ts';
-import type { EnginePorts } from './engine.ts';
 import type { FreshRun } from './fresh-runs.ts';
-import { writeBlock } from './write-block.ts';
+import { type BlockPorts, writeBlock } from './write-block.ts';
 
 const byMetricThenHost = ({ run: a }: FreshRun, { run: b }: FreshRun): number =>
   compareTexts(a.series.metric, b.series.metric) || compareTexts(a.host, b.host);
 
 export async function writePart(
-  ports: EnginePorts,
+  ports: BlockPorts,
   batches: AsyncIterable<readonly FreshRun[]>,
   paths: Readonly<Record<HistoryLevel, string>>,
 ): Promise<Record<HistoryLevel, WrittenFile>> {

@@ -35,7 +35,7 @@ function checkReplaces(folder: HistoryFolder, wanted: readonly HistoryFile[]): v
   const needed = heldIn(folder, entriesOf(wanted)).find((file) => !covers(wanted, file));
   if (needed !== undefined)
     throw refusal(
-      `its files cannot replace ${folder.directories.pathOf(needed.name)}, because they lack some of its rows`,
+      `its files cannot replace ${folder.directory.pathOf(needed.name)}, because they lack some of its rows`,
     );
 }
 
@@ -66,7 +66,7 @@ export async function adopt(
   if (misfit !== undefined)
     throw refusal(`${misfit.name} does not go with the other file of its part here, because their formats differ`);
   const { damaged } = folder.missing;
-  const draftOf = (file: HistoryFile): string => folder.draftOf(file, file.format, '.copy');
+  const draftOf = (file: HistoryFile): string => folder.draftOf(file, '.copy');
   try {
     const fetched: SizedFile[] = [];
     for (const file of wanted) {
@@ -87,5 +87,5 @@ export async function adopt(
   }
   void files.trySave();
   for (const { name } of damaged.filter((old) => covers(folder.files, old)))
-    warn(`the damaged or lost file ${folder.directories.pathOf(name)} was replaced by another broker's copy`);
+    warn(`the damaged or lost file ${folder.directory.pathOf(name)} was replaced by another broker's copy`);
 }

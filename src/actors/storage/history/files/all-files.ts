@@ -5,7 +5,7 @@ import type { ShardId } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
 import { createActiveReads } from '../../../cluster/shard/active-reads.ts';
 import type { HistoryFolder } from './history-folder.ts';
-import { levelRoots } from './level-directories.ts';
+import { blocksRoot, shardsIn } from './level-directory.ts';
 import { ShardFiles, type ShardFilesPorts } from './shard-files.ts';
 
 export interface FilesInUse {
@@ -39,15 +39,12 @@ export class AllFiles {
   /** Opens the shards that have files, and returns them. */
   onDisk(): ShardId[] {
     const { disk, directory } = this.#ports;
-    const names = Object.values(levelRoots(directory, 'minute')).flatMap((root) => disk.list(root));
-    return [...new Set(names)]
-      .map((name) => Number(name.replace('shard-', '')))
-      .filter((shard) => Number.isInteger(shard) && this.of(shard).storedThrough > 0);
+    return shardsIn(disk, blocksRoot(directory, 'minute')).filter((shard) => this.of(shard).storedThrough > 0);
   }
 
-  bytes(of: 'files' | 'copies' = 'files'): number {
+  bytes(): number {
     let sum = 0;
-    for (const folder of this.folders()) for (const { bytes } of folder[of]) sum += bytes;
+    for (const folder of this.folders()) for (const { bytes } of folder.files) sum += bytes;
     return sum;
   }
 

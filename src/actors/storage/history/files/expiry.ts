@@ -7,7 +7,7 @@ import type { HistoryFolder, StoredFile } from './history-folder.ts';
 import { HISTORY_LEVELS as LEVELS } from '../history-store.ts';
 import type { ShardFiles } from './shard-files.ts';
 
-/** Copies do not count here: they give way by themselves. Returns true if the size limit has removed a file before its time. */
+/** Returns true if the size limit has removed a file before its time. */
 export function expire(all: readonly ShardFiles[], retention: Retention, now: Millis, latestMs: Millis): boolean {
   const kept = {
     raw: all.flatMap(({ raw }) => withExpiryTimes(raw.files, latestMs)),

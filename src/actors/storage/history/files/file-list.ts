@@ -6,6 +6,7 @@
 import { describeError, VedetteError } from '../../../../core/base/errors.ts';
 import type { LogIndex } from '../../../../core/base/ids.ts';
 import { isObject } from '../../../../core/base/is-object.ts';
+import { asBlockName } from '../../../../core/migrations/parquet-names.ts';
 import type { Disk } from '../../../base/stores/disk/disk.ts';
 
 export interface FileList {
@@ -27,7 +28,7 @@ export function parseFileList(text: string): FileList {
     const found: unknown = JSON.parse(text);
     const { raw, minute, through, isCopying } = isObject(found) ? found : {};
     if (isNames(raw) && isNames(minute) && typeof through === 'number' && typeof isCopying === 'boolean')
-      return { raw, minute, through, isCopying };
+      return { raw: raw.map(asBlockName), minute: minute.map(asBlockName), through, isCopying };
   } catch {
     // The error below says more.
   }

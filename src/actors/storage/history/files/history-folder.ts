@@ -1,6 +1,4 @@
-// The history files of one level of one shard. Each range of entries is in a block, or in a Parquet file that is not converted yet.
-//
-// A copy is a Parquet file beside the blocks that have its entries (parquet-copy.ts). It may be removed at any time.
+// The blocks of one level of one shard.
 //
 // Invariants
 //   1. No log entry is in two files that queries read. These are the files of the list, and the remains of damaged blocks.
@@ -8,9 +6,7 @@
 import type { BlockFile } from '../../../../core/data/blocks/format.ts';
 import { VedetteError } from '../../../../core/base/errors.ts';
 import {
-  copiesAmong,
   covers,
-  type FileFormat,
   type HistoryFile,
   historyFile,
   overlaps,
@@ -22,41 +18,29 @@ import { gapBetween, gapsIn } from '../../../../core/data/history/gaps.ts';
 import type { SizedFile } from '../../../../core/data/history/merge-plan.ts';
 import type { LogIndex, Millis } from '../../../../core/base/ids.ts';
 import type { Disk } from '../../../base/stores/disk/disk.ts';
-import { draftName, isSidecar, type LevelDirectories } from './level-directories.ts';
+import { draftName, type LevelDirectory } from './level-directory.ts';
 import { markedIn, MissingFileMarkers } from './missing-files.ts';
 
 export interface StoredFile extends SizedFile, BlockFile {}
 
 export class HistoryFolder {
-  readonly directories: LevelDirectories;
+  readonly directory: LevelDirectory;
   readonly missing: MissingFileMarkers;
-  /** In the order of their entries. These two arrays are replaced, never changed. */
+  /** In the order of their entries. The array is replaced, never changed. */
   files: readonly StoredFile[];
-  copies: readonly StoredFile[];
   readonly #remains = new WeakMap<HistoryFile, StoredFile | null>();
   readonly #disk: Disk;
   readonly #afterReads: (act: () => void) => void;
 
-  /**
-   * Removes the files that a merge has left behind, and sidecars.
-   * @param afterReads calls a function once the running queries have ended. @param split the shard's files of the format `block`, also lost ones.
-   */
-  constructor(
-    disk: Disk,
-    directories: LevelDirectories,
-    afterReads: (act: () => void) => void,
-    split: readonly Part[],
-  ) {
+  /** Removes the files that a merge has left behind. @param afterReads calls a function once the running queries have ended. */
+  constructor(disk: Disk, directory: LevelDirectory, afterReads: (act: () => void) => void) {
     this.#disk = disk;
     this.#afterReads = afterReads;
-    this.directories = directories;
-    const names = directories.list();
-    const all = names.flatMap((name) => parseHistoryFile(name) ?? []);
-    const copies = copiesAmong(all, split);
-    this.files = this.#open(all.filter((file) => !copies.has(file)));
-    this.copies = this.#open([...copies]);
-    for (const name of names.filter(isSidecar)) disk.remove(directories.pathOf(name));
-    this.missing = new MissingFileMarkers(disk, directories);
+    this.directory = directory;
+    const { current, leftovers } = sortFiles(directory.list().flatMap((name) => parseHistoryFile(name) ?? []));
+    for (const { name } of leftovers) disk.remove(directory.pathOf(name));
+    this.files = current.map((file) => this.#stored(file, file.name));
+    this.missing = new MissingFileMarkers(disk, directory);
     // Somebody may have added a block of a broker that has merged other neighbours.
     let last = 0;
     for (const file of this.files) {
@@ -66,15 +50,9 @@ export class HistoryFolder {
     this.missing.forgetReplaced(this.files);
   }
 
-  #open(files: readonly HistoryFile[]): StoredFile[] {
-    const { current, leftovers } = sortFiles(files);
-    for (const { name } of leftovers) this.#disk.remove(this.directories.pathOf(name));
-    return current.map((file) => this.#stored(file, file.name));
-  }
-
   #stored(file: HistoryFile, name: string, bytes?: number): StoredFile {
-    const path = this.directories.pathOf(name);
-    const isLasting = this.directories.level === 'minute';
+    const path = this.directory.pathOf(name);
+    const isLasting = this.directory.level === 'minute';
     if (bytes !== undefined) return { ...file, bytes, path, isLasting };
     const opened = this.#disk.open(path, 'read');
     const size = opened.size();
@@ -97,16 +75,15 @@ export class HistoryFolder {
    */
   markLostAmong(others: readonly HistoryFile[], needsMarker: boolean): void {
     const [oldest] = this.#known();
-    // The marker of an older version does not always have the last entry that has expired.
-    const isStartUnknown = this.missing.expired === null ? !needsMarker : oldest !== undefined;
+    const isStartUnknown = this.missing.expired === null && !needsMarker;
     const from = isStartUnknown ? (oldest?.first ?? Number.POSITIVE_INFINITY) : 1;
     for (const file of others) this.markLost(file, from);
   }
 
   /** Removes the drafts of interrupted writes, and marks the gaps before and between files as lost. */
   finishOpening(needsMarker: boolean): void {
-    for (const name of this.directories.list())
-      if (name.endsWith('.part')) this.#disk.remove(this.directories.pathOf(name));
+    for (const name of this.directory.list())
+      if (name.endsWith('.part')) this.#disk.remove(this.directory.pathOf(name));
     const [oldest] = this.#known();
     if (oldest !== undefined && oldest.first > 1 && this.missing.expired === null && needsMarker)
       this.markLost(gapBetween({ ...oldest, last: 0, toMs: 0 }, oldest));
@@ -124,16 +101,15 @@ export class HistoryFolder {
 
   /** Marks all entries up to `last` that are not here. @param toMs the time of their newest row. */
   markLostThrough(last: LogIndex, toMs: Millis): void {
-    // Every release can read this name.
-    const lost = historyFile({ first: 1, last, fromMs: 0, toMs, checksum: 0, format: 'parquet' });
+    // The two levels may have had other parts, as those of converted blocks do.
+    const lost = historyFile({ first: 1, last, fromMs: 0, toMs, checksum: 0, format: 'converted.block' });
     this.markLost(lost, this.lastEntry() + 1);
   }
 
   /** Marks the files that are no longer in the directory. */
   setAsideGone(): void {
-    const present = new Set(this.directories.list());
+    const present = new Set(this.directory.list());
     for (const file of this.files) if (!present.has(file.name)) this.setAside(file);
-    this.copies = this.copies.filter(({ name }) => present.has(name));
   }
 
   /** The intact and the damaged files, in the order of their entries. */
@@ -142,9 +118,7 @@ export class HistoryFolder {
   }
 
   hasDraftOf(file: HistoryFile): boolean {
-    return (['parquet', 'block'] as const).some((format) =>
-      this.#disk.exists(this.directories.pathOf(draftName(file, format))),
-    );
+    return this.#disk.exists(this.directory.pathOf(draftName(file)));
   }
 
   /** The last entry in any file, including damaged ones; 0 if there is none. */
@@ -153,8 +127,8 @@ export class HistoryFolder {
   }
 
   /** Returns the path of a draft: a new file under a temporary name. Creates the directory if needed. */
-  draftOf(part: Part, format: FileFormat, kind = ''): string {
-    return this.directories.newPath(draftName(part, format, kind));
+  draftOf(part: Part, kind = ''): string {
+    return this.directory.newPath(draftName(part, kind));
   }
 
   /** True if some entries of this file are missing here, and have not expired. */
@@ -183,13 +157,12 @@ export class HistoryFolder {
 
   /** @param found null if nothing of the file can be read. */
   noteRemains(file: HistoryFile, found: StoredFile | null): void {
-    const hasPieces = found !== null && file.format !== 'parquet';
-    this.#remains.set(file, hasPieces ? { ...this.#stored(file, file.name, found.bytes), isDamaged: true } : null);
+    this.#remains.set(file, found && { ...this.#stored(file, file.name, found.bytes), isDamaged: true });
   }
 
   /** Looks for the contents of a damaged file. They have their own name if they were lost, and are back. */
   findDamaged(file: HistoryFile): StoredFile | null {
-    const isBack = this.#disk.exists(this.directories.pathOf(file.name));
+    const isBack = this.#disk.exists(this.directory.pathOf(file.name));
     try {
       const found = this.#stored(file, isBack ? file.name : `${file.name}.damaged`);
       return found.bytes > 0 ? found : null;
@@ -200,7 +173,7 @@ export class HistoryFolder {
 
   /** Keeps the copy of a file that is damaged at its source, because no other broker may have its rows. */
   keepDamaged(draft: string, file: HistoryFile): void {
-    this.#disk.rename(draft, this.directories.pathOf(`${file.name}.damaged`));
+    this.#disk.rename(draft, this.directory.pathOf(`${file.name}.damaged`));
     this.missing.addDamaged(file);
     for (const known of this.missing.damaged) if (known.name === file.name) this.#remains.delete(known);
   }
@@ -214,16 +187,7 @@ export class HistoryFolder {
     const { current, leftovers } = sortFiles([stored, ...this.files.filter((old) => old.path !== stored.path)]);
     this.files = current;
     this.missing.forgetReplaced(current);
-    const copies = file.format === 'parquet' ? [] : leftovers.filter(({ format }) => format === 'parquet');
-    this.copies = [...this.copies.filter(({ path }) => path !== stored.path), ...copies];
-    this.#discard(leftovers.filter((old) => !copies.includes(old)));
-  }
-
-  /** The copy replaces those with any of its entries. */
-  async publishCopy(draft: string, file: SizedFile): Promise<void> {
-    const stored = await this.#rename(draft, file);
-    this.removeCopies(this.copies.filter((old) => overlaps(old, file) && old.path !== stored.path));
-    this.copies = [...this.copies.filter(({ path }) => path !== stored.path), stored];
+    this.#discard(leftovers);
   }
 
   #rename(draft: string, file: SizedFile): Promise<StoredFile> {
@@ -235,7 +199,7 @@ export class HistoryFolder {
 
   /** Writes and syncs a draft. */
   writeDraft(file: HistoryFile, contents: Uint8Array, kind = ''): Promise<void> {
-    const draft = this.draftOf(file, file.format, kind);
+    const draft = this.draftOf(file, kind);
     if (this.#disk.exists(draft)) this.#disk.remove(draft);
     return new Promise((resolve, reject) => {
       this.#disk.create(draft, contents, (error, created) => {
@@ -268,13 +232,6 @@ export class HistoryFolder {
   remove(files: readonly StoredFile[]): void {
     this.files = this.files.filter((file) => !files.includes(file));
     this.#discard(files);
-  }
-
-  /** No query reads copies, so they go at once. */
-  removeCopies(copies: readonly StoredFile[]): void {
-    const removed = new Set(copies);
-    this.copies = this.copies.filter((copy) => !removed.has(copy));
-    for (const { path } of copies) this.#disk.discard(path, () => {});
   }
 
   #discard(files: readonly StoredFile[]): void {

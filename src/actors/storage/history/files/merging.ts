@@ -1,10 +1,9 @@
 // Merges the small files of a shard (core/data/history/merge-plan.ts).
 //
-// The two blocks of a part are merged with the same neighbours, so that they go on having the same entries, and one Parquet file can stand
+// The two blocks of a part are merged with the same neighbours, so that they go on having the same entries, and one exported file can stand
 // for both.
 //
-// Parquet files and converted blocks are not merged. An earlier release has merged them already, and replicas convert at different
-// speeds. If they merged different neighbours, brokers of older releases could not repair their files from them.
+// Converted blocks are not merged. An earlier release has merged their Parquet files already.
 import { entriesOf, overlaps } from '../../../../core/data/history/files.ts';
 import { mergedTimes, planMerge, sizedFile } from '../../../../core/data/history/merge-plan.ts';
 import type { Millis } from '../../../../core/base/ids.ts';
@@ -69,7 +68,7 @@ async function merge(
   const merged = { ...entriesOf(files), ...mergedTimes(files), format } as const;
   // A file that was merged across a gap would seem to have the rows of the gap.
   if (files.some((file, at) => at > 0 && file.first !== (files[at - 1]?.last ?? 0) + 1)) return false;
-  const draft = folder.draftOf(merged, format);
+  const draft = folder.draftOf(merged);
   const written = await all.reading(() => engine.merge(files, draft));
   // A file with some of these entries may have been copied from another broker, or the shard may have been dropped.
   const present = [...folder.files, ...folder.missing.damaged].filter((file) => overlaps(file, merged));

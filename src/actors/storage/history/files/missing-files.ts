@@ -12,7 +12,7 @@ import {
   historyFile,
 } from '../../../../core/data/history/files.ts';
 import type { Disk } from '../../../base/stores/disk/disk.ts';
-import type { LevelDirectories } from './level-directories.ts';
+import type { LevelDirectory } from './level-directory.ts';
 import type { MissingFiles } from '../history-store.ts';
 import type { Millis } from '../../../../core/base/ids.ts';
 import { isImpossible } from '../../../../core/base/trusted-time.ts';
@@ -27,18 +27,15 @@ export class MissingFileMarkers implements MissingFiles {
   accepted: readonly HistoryFile[] = [];
   expired: HistoryFile | null = null;
   readonly #disk: Disk;
-  readonly #folder: LevelDirectories;
+  readonly #folder: LevelDirectory;
 
-  constructor(disk: Disk, folder: LevelDirectories) {
+  constructor(disk: Disk, folder: LevelDirectory) {
     this.#disk = disk;
     this.#folder = folder;
     const names = folder.list();
     this.damaged = markedIn(names, 'damaged');
     for (const file of markedIn(names, 'expired').sort((a, b) => a.toMs - b.toMs)) this.#replaceExpired(file);
     this.accept(markedIn(names, 'accepted'));
-    // An older version leaves this marker behind when it repairs the file.
-    for (const { name } of markedIn(names, 'accepted'))
-      if (!names.includes(`${name}.damaged`)) this.#put(`${name}.accepted`, null);
   }
 
   /** If the file exists, it is renamed and serves as its own marker. */

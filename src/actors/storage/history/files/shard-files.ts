@@ -1,7 +1,7 @@
 // The history files of one shard: a folder for each level, and the list of both (file-list.ts). Finds out which are lost:
 //
 //   the list names it · the other folder has its entries · it is between two files   ─▶ a marker (missing-files.ts)
-import { type HistoryFile, overlaps, type Part, splitIn } from '../../../../core/data/history/files.ts';
+import { type HistoryFile, overlaps, type Part } from '../../../../core/data/history/files.ts';
 import { rangeText, timesOfFiles } from '../../../../core/data/history/gaps.ts';
 import type { LogIndex, Millis, ShardId } from '../../../../core/base/ids.ts';
 import type { Crc32c } from '../../../../core/data/raft-log/log-format.ts';
@@ -10,7 +10,7 @@ import type { Disk } from '../../../base/stores/disk/disk.ts';
 import { FileListStore } from './file-list.ts';
 import { HistoryFolder, type StoredFile } from './history-folder.ts';
 import { HISTORY_LEVELS as LEVELS, type HistoryLevel, type PartCopy, type ShardProgress } from '../history-store.ts';
-import { LevelDirectories } from './level-directories.ts';
+import { LevelDirectory } from './level-directory.ts';
 
 export interface ShardFilesPorts {
   readonly disk: Disk;
@@ -43,10 +43,10 @@ export class ShardFiles implements ShardProgress {
     this.#warn = warn;
     this.#list = new FileListStore(disk, `${lists}/shard-${shard}`);
     const list = this.#list.read(warn);
-    const directoriesOf = (level: HistoryLevel) => new LevelDirectories(disk, directory, level, shard);
-    const split = splitIn(LEVELS.flatMap((level) => [...directoriesOf(level).list(), ...(list?.[level] ?? [])]));
-    const raw = new HistoryFolder(disk, directoriesOf('raw'), afterReads, split);
-    const minute = new HistoryFolder(disk, directoriesOf('minute'), afterReads, split);
+    const folderOf = (level: HistoryLevel) =>
+      new HistoryFolder(disk, new LevelDirectory(disk, directory, level, shard), afterReads);
+    const raw = folderOf('raw');
+    const minute = folderOf('minute');
     this.raw = raw;
     this.minute = minute;
     const wasBeingWritten = ({ name, first, last }: HistoryFile) =>
@@ -74,12 +74,10 @@ export class ShardFiles implements ShardProgress {
   #warnOfLosses(find: () => void): void {
     const before = new Set(LEVELS.flatMap((level) => this[level].missing.damaged));
     find();
-    for (const { directories, missing } of [this.raw, this.minute]) {
+    for (const { directory, missing } of [this.raw, this.minute]) {
       const lost = missing.damaged.filter((file) => !before.has(file));
-      if (lost[0] !== undefined)
-        this.#warn(
-          `history files are missing in ${directories.directoryOf(lost[0].name)}, with rows ${rangeText(timesOfFiles(lost))}`,
-        );
+      if (lost.length > 0)
+        this.#warn(`history files are missing in ${directory.path}, with rows ${rangeText(timesOfFiles(lost))}`);
     }
   }
 
@@ -124,7 +122,7 @@ export class ShardFiles implements ShardProgress {
     for (const level of LEVELS) await this[level].writeDraft(copy[level].file, copy[level].contents);
     for (const level of LEVELS) {
       const { file, contents } = copy[level];
-      await this[level].publish(this[level].draftOf(file, file.format), { ...file, bytes: contents.length });
+      await this[level].publish(this[level].draftOf(file), { ...file, bytes: contents.length });
     }
     await this.trySave();
     return true;
@@ -183,7 +181,6 @@ export class ShardFiles implements ShardProgress {
   drop(): void {
     for (const folder of [this.raw, this.minute]) {
       folder.remove(folder.files);
-      folder.removeCopies(folder.copies);
       folder.missing.clear();
     }
     this.#through = 0;

@@ -24,7 +24,7 @@ const asInParquet: SeriesOrder = (a, b) =>
   compareTexts(a.definition.series.kind, b.definition.series.kind) ||
   compareTexts(a.host, b.host);
 
-/** See `HistoryEngine.copy`. */
+/** See `ExportEngine.copy`. */
 export async function copyBlocks(
   { disk, tools }: BlockPorts,
   connection: DuckDBConnection,

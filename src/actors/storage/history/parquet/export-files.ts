@@ -1,4 +1,4 @@
-// Writes the history of a broker to a directory as Parquet files, with the names that they have in its copy (parquet-copy.ts).
+// Writes the history of a broker to a directory as Parquet files. They are named like blocks.
 //
 // Invariants
 //   1. No log entry is in two files of a folder, except between the rename of a new file and the removal of those that it replaces.
@@ -44,9 +44,7 @@ export function jobsOf(listed: ListedShard, target: string): ExportJob[] {
   const lost = LEVELS.flatMap((level) => listed[level].missing).filter(({ format }) => format === 'block');
   return LEVELS.flatMap((level) =>
     [
-      ...listed[level].files.flatMap((file) =>
-        file.format === 'parquet' ? { ...file, blocks: [file], isOld: false } : [],
-      ),
+      ...listed[level].files.flatMap((file) => (file.format === 'parquet' ? { ...file, blocks: [file] } : [])),
       ...planned[level].filter((file) => level === 'minute' || !lost.some((one) => overlaps(one, file))),
     ].map((file) => ({ ...file, level, folder: `${target}/${level}/shard-${listed.shard}` })),
   );

@@ -1,50 +1,50 @@
-// All that the history does with Parquet. It needs DuckDB.
+// Writes the Parquet files of an export. It needs DuckDB, so no broker loads it.
+import { randomUUID } from 'node:crypto';
 import { mkdirSync, rmSync } from 'node:fs';
 import type { DuckDBConnection } from '@duckdb/node-api';
 import type { WrittenFile } from '../../../../core/data/blocks/block-writer.ts';
+import type { BlockFile } from '../../../../core/data/blocks/format.ts';
 import { limits } from '../../../../core/base/limits.ts';
 import { createNodeDisk } from '../../../base/stores/disk/node-disk.ts';
 import { blockTools } from '../blocks/node-tools.ts';
-import type { ParquetEngine } from '../engine/engine.ts';
+import type { HistoryLevel } from '../history-store.ts';
 import { checkFile } from './check-files.ts';
-import { convertFile } from './convert.ts';
 import { copyBlocks } from './copy.ts';
 import { openDatabase } from './database.ts';
 import { joinFiles } from './join-files.ts';
 
-export interface ExportEngine extends ParquetEngine {
+export interface ExportEngine {
+  /** Writes a Parquet file with the samples and marks of these blocks, or with their rollups and those of their lasting samples. */
+  copy(level: HistoryLevel, blocks: readonly BlockFile[], path: string): Promise<WrittenFile>;
   /** See `joinFiles`. */
   join(earlier: readonly string[], newer: string, path: string): Promise<WrittenFile>;
 }
 
-/** @param temporary see `openDatabase`. */
+/** Runs `act` with a database of its own, and so with its own limit of memory. @param temporary see `openDatabase`. */
+export async function withDatabase<T>(
+  temporary: string,
+  act: (one: DuckDBConnection, other: DuckDBConnection) => Promise<T>,
+): Promise<T> {
+  const directory = `${temporary}/${randomUUID()}`;
+  mkdirSync(temporary, { recursive: true });
+  // With several threads, the order of rows in a file could differ between brokers.
+  const database = await openDatabase(1, limits.history.writeMemoryBytes, directory);
+  const one = await database.connect();
+  const other = await database.connect();
+  return act(one, other).finally(() => {
+    for (const opened of [one, other, database]) opened.closeSync();
+    rmSync(directory, { recursive: true, force: true });
+  });
+}
+
 export function createParquetEngine(temporary: string): ExportEngine {
   const ports = { disk: createNodeDisk(), tools: blockTools };
-  let calls = 0;
-
-  /** A database has one limit of memory. Calls run side by side, and must not make each other fail. */
-  async function apart<T>(act: (one: DuckDBConnection, other: DuckDBConnection) => Promise<T>): Promise<T> {
-    const directory = `${temporary}/${calls++}`;
-    mkdirSync(temporary, { recursive: true });
-    // With several threads, the order of rows in a file could differ between brokers.
-    const database = await openDatabase(1, limits.history.writeMemoryBytes, directory);
-    const one = await database.connect();
-    const other = await database.connect();
-    return act(one, other).finally(() => {
-      for (const opened of [one, other, database]) opened.closeSync();
-      rmSync(directory, { recursive: true, force: true });
-    });
-  }
-
   return {
-    async convert(level, source, path) {
-      await checkFile(source);
-      return apart((...connections) => convertFile(ports, connections, level, source, path));
-    },
     async join(earlier, newer, path) {
       for (const source of earlier) await checkFile(source);
-      return apart((connection) => joinFiles(connection, earlier, newer, path));
+      return withDatabase(temporary, (connection) => joinFiles(connection, earlier, newer, path));
     },
-    copy: (level, blocks, path) => apart((connection) => copyBlocks(ports, connection, level, blocks, path)),
+    copy: (level, blocks, path) =>
+      withDatabase(temporary, (connection) => copyBlocks(ports, connection, level, blocks, path)),
   };
 }

@@ -8,7 +8,7 @@ import { checksumOf } from './check-files.ts';
 import { ask, CHUNK_ROWS, quoted } from './database.ts';
 import { marksMetadata, type PackedMarks } from './marks.ts';
 
-/** A copy is written again after each merge, so time counts for more than size. */
+/** A file is exported again after each merge, so time counts for more than size. */
 const ZSTD_LEVEL = 3;
 
 /**

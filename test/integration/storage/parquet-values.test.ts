@@ -1,11 +1,11 @@
 // level: slow
-// Parquet becomes blocks and blocks become Parquet without a loss, and a broker with `--parquet on` keeps its copy up to date.
-import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+// Parquet becomes blocks and blocks become Parquet without a loss.
+import { readFileSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { blockTools } from '../../../src/actors/storage/history/blocks/node-tools.ts';
 import { HISTORY_LEVELS } from '../../../src/actors/storage/history/history-store.ts';
-import { convertFile } from '../../../src/actors/storage/history/parquet/convert.ts';
+import { convertFile } from '../../../src/actors/broker/migrations/parquet-to-block.ts';
 import { openDatabase } from '../../../src/actors/storage/history/parquet/database.ts';
 import { marksIn, unpackMarks } from '../../../src/actors/storage/history/parquet/marks.ts';
 import { createNodeDisk } from '../../../src/actors/base/stores/disk/node-disk.ts';
@@ -13,25 +13,10 @@ import type { BlockTools } from '../../../src/core/data/blocks/format.ts';
 import type { VedetteError } from '../../../src/core/base/errors.ts';
 import { joinRuns } from '../../../src/core/data/history/series-runs.ts';
 import { STALE } from '../../../src/core/data/series/sample-record.ts';
-import { HOUR_MS } from '../../../src/core/base/text/units.ts';
-import {
-  askParquet,
-  catchUp,
-  countParquet,
-  engine,
-  filesBelow,
-  LOAD,
-  openHistory,
-  PART,
-  START,
-  storeEntries,
-  storeParts,
-} from '../../support/filled-history.ts';
-import { mergeParquet, writingParquet } from '../../support/old-parquet.ts';
-import { FOREVER } from '../../support/open-store.ts';
+import { askParquet, filesBelow, LOAD, openHistory, START, storeEntries } from '../../support/filled-history.ts';
+import { addParquet, convert, mergeParquet, migrate, turnIntoParquet } from '../../support/old-parquet.ts';
 import { hostRows, sampleRecord } from '../../support/rows.ts';
 import { tempDirectory } from '../../support/temp.ts';
-import { until } from '../../support/until.ts';
 
 const test = suite('Parquet and blocks');
 const database = await openDatabase(1, 2e8, tempDirectory('duckdb'));
@@ -49,7 +34,7 @@ const AWKWARD = [
 /** A merged file of each level, as release 0.3.0 writes them. */
 async function awkwardHistory(): Promise<string> {
   const data = tempDirectory('awkward');
-  const store = writingParquet(openHistory(data));
+  const store = openHistory(data);
   const series = AWKWARD.map((_, at) => ({ ...LOAD, labels: { case: `${at} '"\n\u{1f600}` } }));
   for (let entry = 1; entry <= 8; entry++) {
     const times = [0, 1000, 2001].map((ms) => START + 25_000 * entry + ms);
@@ -62,6 +47,7 @@ async function awkwardHistory(): Promise<string> {
       sampleRecord('a', [series[0] ?? LOAD, { ...LOAD, metric: 'only.marks' }], marks),
     ]);
   }
+  await turnIntoParquet(data);
   for (const level of HISTORY_LEVELS) await mergeParquet(`${data}/history`, level);
   return data;
 }
@@ -85,9 +71,9 @@ test('awkward values and marks come back from a block as they were', async () =>
   const texts = await askParquet(`${data}/history`, 'raw', firstValues);
   const values = texts.map((text) => Number(text.slice("{'value': ".length, -1).replace('inf', 'Infinity')));
   assert.equal(values, AWKWARD.flat());
-  await catchUp(openHistory(data));
-  await until('the Parquet files are gone', () => filesBelow(data, '.parquet').length === 0);
-  await catchUp(openHistory(data, { keepsParquet: true }));
+  await migrate(data, { deletesParquet: true });
+  assert.equal(filesBelow(data, '.parquet'), []);
+  await addParquet(data);
   assert.equal(await contentsOf(`${data}/history`), before);
 });
 
@@ -109,10 +95,7 @@ test('a conversion always gives the same block, and tells a damaged file from a 
   };
   for (const level of HISTORY_LEVELS) {
     const [source = ''] = filesBelow(`${data}/history/${level}`, '.parquet');
-    const [one, other] = await Promise.all([
-      engine.convert(level, source, block),
-      engine.convert(level, source, `${block}2`),
-    ]);
+    const [one, other] = await Promise.all([convert(level, source, block), convert(level, source, `${block}2`)]);
     assert.equal(one, other);
     const connections = [await database.connect(), await database.connect()] as const;
     assert.is(
@@ -121,54 +104,8 @@ test('a conversion always gives the same block, and tells a damaged file from a 
     );
     assert.equal(filesBelow(data, 'draft'), []);
     writeFileSync(source, readFileSync(source).fill(1, 20, 30));
-    assert.is(await failure(engine.convert(level, source, block)), 'DATA_LOSS');
+    assert.is(await failure(convert(level, source, block)), 'DATA_LOSS');
   }
-});
-
-test('the copy follows merges, is written again when it was removed, and has samples only for --retention', async () => {
-  const data = tempDirectory('copy');
-  const store = openHistory(data, { keepsParquet: true, retention: { ...FOREVER, rawMs: HOUR_MS } });
-  async function settle(now: number, files: number): Promise<void> {
-    await store.tidy(now);
-    await catchUp(store);
-    await until(`the copy has ${files} files`, () => filesBelow(data, '.parquet').length === files);
-  }
-  await storeParts(store, 1, 7);
-  await settle(START, 14);
-  await storeParts(store, 8);
-  await settle(START, 2);
-  rmSync(`${data}/history/raw`, { recursive: true });
-  await settle(START, 2);
-  assert.equal(await countParquet(`${data}/history`), [8 * PART.samples, 8 * PART.samples]);
-  assert.equal(store.missing(0, 'raw').damaged, []);
-
-  await settle(START + 3 * HOUR_MS, 1);
-  assert.equal(filesBelow(`${data}/history/raw`, '.parquet'), []);
-  await openHistory(data, { keepsParquet: false }).tidy(START + 3 * HOUR_MS);
-  await until('--parquet off has removed the copy', () => filesBelow(data, '.parquet').length === 0);
-});
-
-test('at the size limit, the copy goes first, with a warning and no alert', async () => {
-  const data = tempDirectory('copy-limit');
-  const unlimited = openHistory(data, { keepsParquet: true });
-  await storeParts(unlimited, 1, 4);
-  await catchUp(unlimited);
-  const bytesOf = (ending: string) => filesBelow(data, ending).reduce((sum, path) => sum + statSync(path).size, 0);
-  const bytesMax = bytesOf('.block') + bytesOf('.parquet') / 2;
-  const warnings: string[] = [];
-  const store = openHistory(data, {
-    keepsParquet: true,
-    retention: { ...FOREVER, bytesMax },
-    warn: (text) => warnings.push(text),
-  });
-  await store.tidy(START + HOUR_MS);
-  await catchUp(store);
-  await until('the files fit', () => bytesOf('.block') + bytesOf('.parquet') <= bytesMax);
-  assert.is(filesBelow(data, '.block').length, 8);
-  assert.match(filesBelow(`${data}/history/raw`, '.parquet').at(-1) ?? '', '/4-4.');
-  assert.is(warnings.length, 1);
-  assert.match(warnings[0] ?? '', 'the oldest files of its copy in Parquet are removed');
-  assert.not.ok(store.usage().removedEarlyAtMs);
 });
 
 test.run();

@@ -1,14 +1,14 @@
 // Reads a Parquet file as a stream of series. The texts of a series are read once, and its numbers as whole columns.
 import type { DuckDBConnection } from '@duckdb/node-api';
-import { assert } from '../../../../core/base/assert.ts';
-import { definitionOf } from '../../../../core/data/history/definitions.ts';
-import type { RunDefinition } from '../../../../core/data/history/series-runs.ts';
-import type { HostId } from '../../../../core/base/ids.ts';
-import type { HistoryLevel } from '../history-store.ts';
-import { ask, askInChunks, filesOf } from './database.ts';
-import { KEYS } from './load.ts';
-import { exactRows } from './short-values.ts';
-import { makeRoomForLabels } from './write-files.ts';
+import { assert } from '../../../core/base/assert.ts';
+import { definitionOf } from '../../../core/data/history/definitions.ts';
+import type { RunDefinition } from '../../../core/data/history/series-runs.ts';
+import type { HostId } from '../../../core/base/ids.ts';
+import type { HistoryLevel } from '../../storage/history/history-store.ts';
+import { ask, askInChunks, filesOf } from '../../storage/history/parquet/database.ts';
+import { KEYS } from '../../storage/history/parquet/load.ts';
+import { exactRows } from '../../storage/history/parquet/short-values.ts';
+import { makeRoomForLabels } from '../../storage/history/parquet/write-files.ts';
 
 export interface StoredSeries {
   readonly host: HostId;

@@ -1,19 +1,23 @@
 // Writes a block with the contents of a Parquet file, reads it again, and compares the two. Equal files give equal blocks.
 import type { DuckDBConnection } from '@duckdb/node-api';
-import { groupBy } from '../../../../core/base/collections.ts';
-import type { BlockWriter, WrittenFile } from '../../../../core/data/blocks/block-writer.ts';
-import { type ChunkKind, MARKS, ROLLUPS, SAMPLES } from '../../../../core/data/blocks/format.ts';
-import { ROLLUP_COLUMNS, type Rollups } from '../../../../core/data/blocks/rollup-chunk.ts';
-import { describeError, VedetteError } from '../../../../core/base/errors.ts';
-import { compareTexts } from '../../../../core/data/history/definitions.ts';
-import { ascending, joinRuns } from '../../../../core/data/history/series-runs.ts';
-import { allSeries } from '../blocks/all-series.ts';
-import { BlockCache } from '../blocks/block-cache.ts';
-import { type BlockPorts, writeBlock } from '../engine/write-block.ts';
-import type { HistoryLevel } from '../history-store.ts';
-import { marksIn, type PackedMarks, unpackMarks } from './marks.ts';
-import { readSeries, type StoredSeries } from './read-series.ts';
-import { byFirstTimes } from './rollup-rows.ts';
+import { groupBy } from '../../../core/base/collections.ts';
+import type { BlockWriter, WrittenFile } from '../../../core/data/blocks/block-writer.ts';
+import { type ChunkKind, MARKS, ROLLUPS, SAMPLES } from '../../../core/data/blocks/format.ts';
+import { ROLLUP_COLUMNS, type Rollups } from '../../../core/data/blocks/rollup-chunk.ts';
+import { describeError, VedetteError } from '../../../core/base/errors.ts';
+import { compareTexts } from '../../../core/data/history/definitions.ts';
+import { ascending, joinRuns } from '../../../core/data/history/series-runs.ts';
+import { createNodeDisk } from '../../base/stores/disk/node-disk.ts';
+import { blockTools } from '../../storage/history/blocks/node-tools.ts';
+import { checkFile } from '../../storage/history/parquet/check-files.ts';
+import { withDatabase } from '../../storage/history/parquet/parquet-engine.ts';
+import { allSeries } from '../../storage/history/blocks/all-series.ts';
+import { BlockCache } from '../../storage/history/blocks/block-cache.ts';
+import { type BlockPorts, writeBlock } from '../../storage/history/engine/write-block.ts';
+import type { HistoryLevel } from '../../storage/history/history-store.ts';
+import { marksIn, type PackedMarks, unpackMarks } from '../../storage/history/parquet/marks.ts';
+import { readSeries, type StoredSeries } from './parquet-series.ts';
+import { byFirstTimes } from '../../storage/history/parquet/rollup-rows.ts';
 
 interface Item extends StoredSeries {
   readonly kind: ChunkKind;
@@ -28,6 +32,18 @@ const NONE = new Float64Array(0);
 
 const byMetricThenHost = (a: Item, b: Item): number =>
   compareTexts(a.definition.series.metric, b.definition.series.metric) || compareTexts(a.host, b.host);
+
+/** @param temporary see `openDatabase`. @throws VedetteError DATA_LOSS if the file is damaged. */
+export async function convertParquet(
+  temporary: string,
+  level: HistoryLevel,
+  source: string,
+  path: string,
+): Promise<WrittenFile> {
+  await checkFile(source);
+  const ports = { disk: createNodeDisk(), tools: blockTools };
+  return withDatabase(temporary, (...connections) => convertFile(ports, connections, level, source, path));
+}
 
 /** @param connections two, of one database. After an error there is no block. */
 export async function convertFile(
@@ -50,7 +66,6 @@ export async function convertFile(
     await compare(ports, path, written.bytes, digests);
   } catch (error) {
     ports.disk.remove(path);
-    // With DATA_LOSS, the caller would set a sound file aside.
     throw new VedetteError('INTERNAL', `the block that was made of ${source} differs from it: ${describeError(error)}`);
   }
   return written;
