@@ -112,5 +112,5 @@ if (unknown !== undefined) {
 }
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(130));
 await takeLock((holder) => say(`  another set-up is running (process ${holder}); waiting for it`));
-if (removeOutdated()) say('  node_modules does not fit package-lock.json, so it is installed anew');
+if (removeOutdated()) say('  some packages do not fit package-lock.json, so they are installed anew');
 await runSteps(named.length > 0 ? named : ['all']);

@@ -36,14 +36,14 @@ function pathsOf(names) {
 const listedIn = (folder) => (fs.existsSync(join(folder, LIST)) ? readJson(join(folder, LIST)).packages : {});
 const isThere = (path) => fs.existsSync(join(root, path, 'package.json'));
 
-/** Deletes node_modules if it has other versions than the lock file, or if npm was interrupted in it. Returns true if it has. */
+/** Deletes the packages that differ from the lock file, or all if npm was interrupted in node_modules. Returns true if it has deleted any. */
 export function removeOutdated() {
-  const listed = listedIn(root);
-  const isOutdated = ([path, { integrity }]) => path in listed && listed[path].integrity !== integrity;
   if (!fs.existsSync(join(root, 'node_modules'))) return false;
-  if (fs.existsSync(join(root, LIST)) && !Object.entries(lock.packages).some(isOutdated)) return false;
-  fs.rmSync(join(root, 'node_modules'), { recursive: true, force: true });
-  return true;
+  const listed = listedIn(root);
+  const isOutdated = (path) => isThere(path) && listed[path].integrity !== lock.packages[path]?.integrity;
+  const outdated = fs.existsSync(join(root, LIST)) ? Object.keys(listed).filter(isOutdated) : ['node_modules'];
+  for (const path of outdated) fs.rmSync(join(root, path), { recursive: true, force: true });
+  return outdated.length > 0;
 }
 
 /** Returns the names of the packages that are missing, or lack one that they need. */
