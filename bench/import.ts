@@ -6,7 +6,7 @@
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { promisify } from 'node:util';
-import { compress } from 'snappyjs';
+import { compressSnappy } from '../src/actors/base/stores/snappy.ts';
 import { prometheus } from '../src/core/data/proto/proto.ts';
 import { HOUR_MS, sizeText } from '../src/core/base/text/units.ts';
 import { createRandom } from '../src/streams/random.ts';
@@ -92,7 +92,7 @@ async function sendLive(isOver: () => boolean): Promise<string> {
   for (let turn = 0; !isOver(); turn++) {
     const labels = labelsOf({ __name__: 'live', instance: `host-${turn % flags.hosts}:9100`, job: 'live' });
     const timeseries = [{ labels, samples: [{ value: turn, timestamp: Date.now() }] }];
-    const body = new Uint8Array(compress(prometheus.WriteRequest.encode({ timeseries }).finish()));
+    const body = new Uint8Array(compressSnappy(prometheus.WriteRequest.encode({ timeseries }).finish()));
     const began = now();
     await post(WRITE, { body, samples: 1 });
     times.push(now() - began);

@@ -12,10 +12,11 @@ import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { crc32c, isNative } from '../src/actors/base/stores/native-functions.ts';
+import { isNative } from '../src/actors/base/stores/native-functions.ts';
 import { packageRoot } from '../src/actors/base/stores/package-root.ts';
 import { openLog } from '../src/actors/base/stores/log/create-log-store.ts';
 import { createNodeDisk } from '../src/actors/base/stores/disk/node-disk.ts';
+import { crc32c } from '../src/core/base/crc32c.ts';
 import { shardGroup } from '../src/core/base/ids.ts';
 import { createRandom } from '../src/streams/random.ts';
 import { createRealClock } from '../src/streams/time/real-clock.ts';
@@ -165,7 +166,7 @@ const share = rateOf('store') / bound;
 if (flags.json) {
   process.stdout.write(`${JSON.stringify({ bench: 'log', share, aim: AIM, parts: Object.fromEntries(results) })}\n`);
 } else {
-  process.stdout.write(`${WRITERS} writers of ${BYTES} bytes; native checksums: ${isNative}\n`);
+  process.stdout.write(`${WRITERS} writers of ${BYTES} bytes; native addon: ${isNative}\n`);
   for (const [what, { perSecond, p50, p99 }] of results) {
     const mb = ((perSecond * BYTES) / 1e6).toFixed(0);
     process.stdout.write(

@@ -5,7 +5,7 @@
 // month/month.ts. For about half a minute after an import, queries read its last samples from the log. That time is not measured.
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { compress } from 'snappyjs';
+import { compressSnappy } from '../src/actors/base/stores/snappy.ts';
 import { prometheus } from '../src/core/data/proto/proto.ts';
 import { HOUR_MS } from '../src/core/base/text/units.ts';
 import { createRandom } from '../src/streams/random.ts';
@@ -77,7 +77,7 @@ async function send({ hosts, metrics, hours }: SeriesSet, endMs: number, urls: r
           };
         }),
       }));
-      const body = new Uint8Array(compress(prometheus.WriteRequest.encode({ timeseries }).finish()));
+      const body = new Uint8Array(compressSnappy(prometheus.WriteRequest.encode({ timeseries }).finish()));
       for (const url of urls) await post(url, { body, samples: 0 });
     }
   return (hosts * metrics.length * ROUTES * hours * HOUR_MS) / SCRAPE_MS;

@@ -3,7 +3,7 @@
 //
 // The broker gets five scrapes at full speed. Its resident memory is read five seconds later, and its peak after three queries.
 import { createHash } from 'node:crypto';
-import { compress } from 'snappyjs';
+import { compressSnappy } from '../src/actors/base/stores/snappy.ts';
 import { prometheus } from '../src/core/data/proto/proto.ts';
 import { benchFlags } from './flags.ts';
 import { startBrokers } from './support/brokers.ts';
@@ -67,7 +67,7 @@ function* requestsOf(scrape: number): Iterable<Request> {
         samples: [{ value: (metric % 2) * scrape * ((from + at) % 97), timestamp }],
       }));
       yield {
-        body: compress(Buffer.from(prometheus.WriteRequest.encode({ timeseries }).finish())),
+        body: compressSnappy(Buffer.from(prometheus.WriteRequest.encode({ timeseries }).finish())),
         samples: timeseries.length,
       };
     }

@@ -9,11 +9,9 @@ void AddFunction(napi_env env, napi_value exports, const char* name, napi_callba
 NAPI_MODULE_INIT() {
   AddBlockBytes(env, exports);
   AddClock(env, exports);
-  AddCrc32c(env, exports);
   AddAccept(env, exports);
   AddReadCached(env, exports);
   AddReduce(env, exports);
-  AddSnappy(env, exports);
   AddTrimMemory(env, exports);
   AddSockets(env, exports);
   AddUnpack(env, exports);

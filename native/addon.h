@@ -7,11 +7,9 @@ void AddFunction(napi_env env, napi_value exports, const char* name, napi_callba
 
 void AddBlockBytes(napi_env env, napi_value exports);
 void AddClock(napi_env env, napi_value exports);
-void AddCrc32c(napi_env env, napi_value exports);
 void AddAccept(napi_env env, napi_value exports);
 void AddReadCached(napi_env env, napi_value exports);
 void AddReduce(napi_env env, napi_value exports);
-void AddSnappy(napi_env env, napi_value exports);
 void AddTrimMemory(napi_env env, napi_value exports);
 void AddSockets(napi_env env, napi_value exports);
 void AddUnpack(napi_env env, napi_value exports);

@@ -37,7 +37,10 @@ const CLIENT = 'src/client/';
 const CLIENT_FOR_NODE = 'src/client/node.ts';
 const CLIENT_IMPORTS = ['rxjs', 'src/core/data/protocols/wire-reader.ts'];
 /** Folders without I/O, with the packages that they may import. */
-const PURE_PACKAGES = { 'src/core': ['@prometheus-io/lezer-promql', 're2js'], 'src/machines': ['xstate'] };
+const PURE_PACKAGES = {
+  'src/core': ['@node-rs/crc32', '@prometheus-io/lezer-promql', 'lru-cache', 're2js'],
+  'src/machines': ['xstate'],
+};
 /** Only these files may import the generated messages. */
 const PROTO_FILES = /^src\/core\/data\/proto\//;
 /** Packages that use the network, and the files that may import them. */

@@ -1,7 +1,7 @@
 // Gives brokers the files of a month. They must also know that these hosts have older samples, and their logs must be as long as the files
 // say. A small import, repeated for each entry, does both. Then the files take the place of their own, and the last minutes are sent.
 import { cpSync, rmSync, writeFileSync } from 'node:fs';
-import { compress } from 'snappyjs';
+import { compressSnappy } from '../../src/actors/base/stores/snappy.ts';
 import { historyDirectories } from '../../src/actors/storage/history/files/shard-files.ts';
 import { createMonitorClients } from '../../src/actors/transports/grpc/grpc-client.ts';
 import { prometheus } from '../../src/core/data/proto/proto.ts';
@@ -33,7 +33,7 @@ function bodyOf(all: readonly { labels: Record<string, string>; values: Float64A
       .map(([name, value]) => ({ name, value })),
     samples: Array.from(times, (timestamp, at) => ({ timestamp, value: values[at] ?? 0 })),
   }));
-  return new Uint8Array(compress(prometheus.WriteRequest.encode({ timeseries }).finish()));
+  return new Uint8Array(compressSnappy(prometheus.WriteRequest.encode({ timeseries }).finish()));
 }
 
 async function importMarks({ set, entries, port }: ClusterPlan): Promise<void> {

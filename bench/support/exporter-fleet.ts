@@ -1,5 +1,5 @@
 // A fleet of node_exporters as a Prometheus sends it: about 1,000 series a host, divided among queues, 2,000 samples in a request.
-import { compress } from 'snappyjs';
+import { compressSnappy } from '../../src/actors/base/stores/snappy.ts';
 import { prometheus } from '../../src/core/data/proto/proto.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { listening, sleep, start, stop } from './children.ts';
@@ -123,7 +123,7 @@ export function createQueues({
         const parts = all
           .slice(from, from + REQUEST_SAMPLES)
           .map((series) => nextSample(series, time, scrapeMs, own.next()));
-        yield { body: compress(Buffer.concat(parts)), samples: parts.length };
+        yield { body: compressSnappy(Buffer.concat(parts)), samples: parts.length };
       }
     };
   });

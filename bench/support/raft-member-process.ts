@@ -6,12 +6,12 @@ import { Server, ServerCredentials, type ServerDuplexStream } from '@grpc/grpc-j
 import { createPeers } from '../../src/actors/cluster/peers/create-peers.ts';
 import { splitPeerMessages } from '../../src/actors/cluster/peers/peer-messages.ts';
 import { createRaftGroups } from '../../src/actors/cluster/peers/raft-groups.ts';
-import { crc32c } from '../../src/actors/base/stores/native-functions.ts';
 import { openLog } from '../../src/actors/base/stores/log/create-log-store.ts';
 import { createNodeDisk } from '../../src/actors/base/stores/disk/node-disk.ts';
 import { raftDefinition } from '../../src/actors/transports/grpc/grpc-definitions.ts';
 import { createGrpcPeers } from '../../src/actors/transports/grpc/grpc-peers.ts';
 import type { PeerServerStream } from '../../src/actors/transports/grpc/peer-lanes.ts';
+import { crc32c } from '../../src/core/base/crc32c.ts';
 import type { BrokerId } from '../../src/core/base/ids.ts';
 import { createInspector } from '../../src/streams/charts/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';

@@ -84,9 +84,14 @@ async function build(name, { what, inputs, outputs, obstacle, act, withoutIt }) 
   const isThere = outputs.every((output) => fs.existsSync(join(root, output)));
   if (isThere && readOrEmpty(join(STAMPS, name)) === current && !(isForced && named.includes(name))) return;
   const warning = obstacle?.();
-  if (warning !== undefined) return say(`!! ${warning}`);
+  // Without this step, the program must not use what it built from older sources.
+  function goWithout(text) {
+    for (const output of outputs) fs.rmSync(join(root, output), { force: true });
+    say(text);
+  }
+  if (warning !== undefined) return goWithout(`!! ${warning}`);
   fs.rmSync(join(STAMPS, name), { force: true });
-  const tolerant = () => act().catch(({ message }) => say(`${message}\n!! ${what} failed: ${withoutIt}.`));
+  const tolerant = () => act().catch(({ message }) => goWithout(`${message}\n!! ${what} failed: ${withoutIt}.`));
   await inTurn(what, withoutIt === undefined ? act : tolerant);
   writeStamp(name, current);
 }

@@ -52,8 +52,7 @@ async function writeTypes() {
   writeForwarders('.d.ts');
 }
 
-const WITHOUT_ADDON =
-  'checksums, aggregates and Snappy run in TypeScript, several times slower, and writes are synced in two steps';
+const WITHOUT_ADDON = 'aggregates run in TypeScript, several times slower, and writes are synced in two steps';
 
 function whyNoAddon() {
   if (process.platform === 'win32') return `Windows has no native addon: ${WITHOUT_ADDON}.`;

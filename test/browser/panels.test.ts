@@ -4,9 +4,9 @@
 /// <reference lib="dom" />
 // Each kind of panel in a real browser. What it draws is compared with the answer of its query.
 import type { Browser, Page } from 'playwright-core';
-import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { compressSnappy } from '../../src/actors/base/stores/snappy.ts';
 import type { Panel } from '../../src/core/features/saved-dashboards/model.ts';
 import { prometheus } from '../../src/core/data/proto/proto.ts';
 import { expectAccessible } from '../support/accessible.ts';
@@ -101,7 +101,7 @@ test.before(async () => {
   const written = await fetch(`${cluster.url}/prometheus/api/v1/write`, {
     method: 'POST',
     headers: { 'content-type': 'application/x-protobuf', 'content-encoding': 'snappy' },
-    body: Buffer.from(SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish())),
+    body: Buffer.from(compressSnappy(prometheus.WriteRequest.encode({ timeseries }).finish())),
   });
   assert.ok(written.ok, await written.text());
   const panels = Object.entries(PANELS).map(([title, panel], at) => {

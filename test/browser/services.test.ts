@@ -4,10 +4,10 @@
 /// <reference lib="dom" />
 // The tabs of a host's page, in a real browser. Their series are made up, and so is the agent's list.
 import type { Browser, Page } from 'playwright-core';
-import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Json } from '../../src/actors/base/api/table/json.ts';
+import { compressSnappy } from '../../src/actors/base/stores/snappy.ts';
 import { linkMark } from '../../src/core/alerts/messages/link-mark.ts';
 import { parseSelector } from '../../src/core/data/model/names.ts';
 import { prometheus } from '../../src/core/data/proto/proto.ts';
@@ -84,7 +84,7 @@ async function write(instance: string, all: Series): Promise<void> {
       })),
     };
   });
-  const body = Buffer.from(SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish()));
+  const body = Buffer.from(compressSnappy(prometheus.WriteRequest.encode({ timeseries }).finish()));
   const headers = { 'content-type': 'application/x-protobuf', 'content-encoding': 'snappy' };
   const send = () => fetch(`${cluster.url}/prometheus/api/v1/write`, { method: 'POST', headers, body });
   await until('the samples are stored', async () => (await send()).ok);

@@ -8,9 +8,9 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text as textOf } from 'node:stream/consumers';
 import type { Browser, Page } from 'playwright-core';
-import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { compressSnappy } from '../../src/actors/base/stores/snappy.ts';
 import { prometheus } from '../../src/core/data/proto/proto.ts';
 import { launchBrowser, query, titleOf, watchProblems } from '../support/browser.ts';
 import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
@@ -51,7 +51,7 @@ const bars = (page: Page) =>
   page.locator('.race li').evaluateAll((all) => all.map((one) => (one as HTMLElement).dataset['host'] ?? ''));
 
 async function remoteWrite({ url }: ClusterProcess, timeseries: prometheus.ITimeSeries[]): Promise<void> {
-  const body = Buffer.from(SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish()));
+  const body = Buffer.from(compressSnappy(prometheus.WriteRequest.encode({ timeseries }).finish()));
   const headers = { 'content-type': 'application/x-protobuf', 'content-encoding': 'snappy' };
   const written = await fetch(`${url}/prometheus/api/v1/write`, { method: 'POST', headers, body });
   assert.ok(written.ok, await written.text());
@@ -196,7 +196,7 @@ async function scrape(url: string, instance: string, endMs: number, busy: number
     ...disk('/data', 60, 0),
     ...disk('/image', 0, 1),
   ];
-  const body = SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish());
+  const body = compressSnappy(prometheus.WriteRequest.encode({ timeseries }).finish());
   const headers = { 'content-type': 'application/x-protobuf', 'content-encoding': 'snappy' };
   const response = await fetch(`${url}/prometheus/api/v1/write`, { method: 'POST', headers, body: Buffer.from(body) });
   assert.ok(response.ok, await response.text());

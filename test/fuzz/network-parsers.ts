@@ -1,6 +1,6 @@
 // Parsers of what arrives over the network.
 import type { IncomingMessage } from 'node:http';
-import SnappyJS from 'snappyjs';
+import { compressSnappy, uncompressSnappy } from '../../src/actors/base/stores/snappy.ts';
 import { createAddressTokens } from '../../src/actors/transports/quic/address-tokens.ts';
 import type { QuicConnection } from '../../src/actors/transports/quic/quic-connection.ts';
 import { ticketIn } from '../../src/actors/transports/quic/tickets.ts';
@@ -8,6 +8,7 @@ import { serveSession } from '../../src/actors/transports/quic/webtransport-sess
 import { tokenIn } from '../../src/actors/cluster/access/token-header.ts';
 import { findToken, hashOf, parseToken } from '../../src/actors/cluster/access/tokens.ts';
 import { parseAggregate, parseTopK } from '../../src/actors/query/queries/aggregate-messages.ts';
+import { snappyLength } from '../../src/core/data/protocols/snappy.ts';
 import { parseEvent, parseList } from '../../src/core/host/containers/docker-api.ts';
 import { lastLinesOf } from '../../src/core/host/containers/last-lines.ts';
 import { findLacking } from '../../src/core/host/containers/swarm.ts';
@@ -66,10 +67,8 @@ import { decodeOtlp, measureOtlp } from '../../src/core/data/protocols/otlp-requ
 import { reportFromRemoteWrite } from '../support/remote-write.ts';
 import { visitSamples } from '../../src/core/data/protocols/float-chunks.ts';
 import { readFrames } from '../../src/core/data/protocols/remote-read.ts';
-import { expandSnappy, uncompressSnappy } from '../../src/core/data/protocols/snappy.ts';
-import { describeError, invalidArgument } from '../../src/core/base/errors.ts';
+import { invalidArgument } from '../../src/core/base/errors.ts';
 import { MalformedMessage } from '../../src/core/data/protocols/wire-reader.ts';
-import { expandSnappy as nativeExpandSnappy } from '../../src/actors/base/stores/native-functions.ts';
 import { opentelemetry, prometheus, vedette } from '../../src/core/data/proto/proto.ts';
 import { createVirtualClock } from '../../src/streams/time/virtual-clock.ts';
 import { series } from '../support/fake-shard.ts';
@@ -429,15 +428,12 @@ export const networkParsers: readonly Parser[] = [
   ofBytes('remote write', variantsOf(prometheus.WriteRequest, [remoteWriteRequest]), (bytes) => readWrite(bytes, 1)),
   ofBytes('remote write 2.0', variantsOf(prometheus.v2.Request, [remoteWrite2Request]), (bytes) => readWrite(bytes, 2)),
   ofBytes('remote read', [readFrame], readRemoteRead),
-  ofBytes('compressed remote write', [SnappyJS.compress(remoteWriteRequest)], (bytes) => {
-    const [native, portable] = [nativeExpandSnappy, expandSnappy].map((expand) => {
-      try {
-        return uncompressSnappy(bytes, expand).join();
-      } catch (error) {
-        return describeError(error);
-      }
-    });
-    if (native !== portable) throw new Error('Snappy in C++ and in TypeScript differ');
+  ofBytes('compressed remote write', [compressSnappy(remoteWriteRequest)], (bytes) => {
+    try {
+      if (snappyLength(bytes) !== uncompressSnappy(bytes).length) throw new Error('Snappy has given another length');
+    } catch (error) {
+      if (!(error instanceof MalformedMessage)) throw error;
+    }
   }),
   ofGuarded(
     'selections of PromQL between brokers',

@@ -6,10 +6,10 @@ import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
+import { compressSnappy } from '../../src/actors/base/stores/snappy.ts';
 import { prometheus } from '../../src/core/data/proto/proto.ts';
 import { DISKS, TEMPLATE_CASES, TEMPLATE_LABELS, TEMPLATE_VALUE } from '../support/template-cases.ts';
 import { tempDirectory } from '../support/temp.ts';
@@ -68,7 +68,7 @@ async function send(...samples: readonly (readonly [Texts, number])[]): Promise<
       .sort((a, b) => (a.name < b.name ? -1 : 1)),
     samples: [{ value, timestamp: Date.now() }],
   }));
-  const body = new Uint8Array(SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish()));
+  const body = new Uint8Array(compressSnappy(prometheus.WriteRequest.encode({ timeseries }).finish()));
   const headers = { 'Content-Type': 'application/x-protobuf', 'Content-Encoding': 'snappy' };
   for (const url of [reference, `${broker}/prometheus`])
     assert.ok((await fetch(`http://${url}/api/v1/write`, { method: 'POST', headers, body })).ok);

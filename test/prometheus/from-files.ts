@@ -1,11 +1,11 @@
 // Sends untidy samples to Prometheus and to a real broker with little memory, and compares their answers.
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import SnappyJS from 'snappyjs';
 import { suite, type Test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { packageRoot } from '../../src/actors/base/stores/package-root.ts';
+import { compressSnappy } from '../../src/actors/base/stores/snappy.ts';
 import { prometheus } from '../../src/core/data/proto/proto.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
@@ -162,7 +162,7 @@ export function answersFromFiles({ hours, hosts, limits }: Comparison): Test {
       value: Math.sin(at),
     }));
     const timeseries = [{ labels: [{ name: '__name__', value: 'filler' }], samples }];
-    const filler = SnappyJS.compress(Buffer.from(prometheus.WriteRequest.encode({ timeseries }).finish()));
+    const filler = compressSnappy(Buffer.from(prometheus.WriteRequest.encode({ timeseries }).finish()));
     await store(`${url}/api/v1/write`, filler);
     const old = instant(`avg(avg_over_time(pressure[${long}]) < 100)`);
     await until('samples have expired', async () => (await ask(url, ...old)).warnings !== undefined);

@@ -3,9 +3,9 @@
 // Imports node_exporters that write a steady 1 MB/s, although idle disks come and go, and they reboot. No order of imports and live samples shows more.
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { compressSnappy } from '../../src/actors/base/stores/snappy.ts';
 import { adminClientOf } from '../../src/cli/common/connect.ts';
 import { parseFlags } from '../../src/cli/common/flags.ts';
 import { mendCommand } from '../../src/cli/prometheus/mend.ts';
@@ -51,7 +51,7 @@ function bodyOf(instances: readonly string[], from: number, to: number, all = EX
         .filter(({ value }) => value !== null),
     })),
   );
-  return new Uint8Array(SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish()));
+  return new Uint8Array(compressSnappy(prometheus.WriteRequest.encode({ timeseries }).finish()));
 }
 
 /** Stores the samples with the total that release 0.4.0 derives: it begins at the sum of the disks. */

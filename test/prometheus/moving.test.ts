@@ -5,10 +5,10 @@
 import { execFile, execFileSync, spawn } from 'node:child_process';
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
+import { compressSnappy } from '../../src/actors/base/stores/snappy.ts';
 import { prometheus } from '../../src/core/data/proto/proto.ts';
 import { DAY_MS, HOUR_MS } from '../../src/core/base/text/units.ts';
 import { createRandom } from '../../src/streams/random.ts';
@@ -90,7 +90,7 @@ async function query(
 const send = (url: string, series: prometheus.ITimeSeries) =>
   store(
     `${url}/api/v1/write`,
-    new Uint8Array(SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries: [series] }).finish())),
+    new Uint8Array(compressSnappy(prometheus.WriteRequest.encode({ timeseries: [series] }).finish())),
   );
 
 let cluster: ClusterProcess;

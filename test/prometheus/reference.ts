@@ -2,9 +2,9 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import SnappyJS from 'snappyjs';
 import * as assert from 'uvu/assert';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
+import { compressSnappy } from '../../src/actors/base/stores/snappy.ts';
 import { prometheus } from '../../src/core/data/proto/proto.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
@@ -57,7 +57,7 @@ function writeRequest(): Uint8Array<ArrayBuffer> {
       timestamp: LAST_MS - (ROUNDS - 1 - round) * EVERY_MS,
     })).flatMap(({ value, timestamp }) => (value === null ? [] : [{ value, timestamp }])),
   }));
-  return new Uint8Array(SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish()));
+  return new Uint8Array(compressSnappy(prometheus.WriteRequest.encode({ timeseries }).finish()));
 }
 
 /** A rule file that both Prometheus and vedette load. */

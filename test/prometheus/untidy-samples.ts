@@ -1,6 +1,6 @@
 // Draws samples as real senders have them: resets, gaps, stale markers, churn, NaN, odd labels, and samples that come late or twice.
 // No sample is on a whole second, because the ranges of Prometheus 2 include their left edge.
-import SnappyJS from 'snappyjs';
+import { compressSnappy } from '../../src/actors/base/stores/snappy.ts';
 import { cached } from '../../src/core/base/cached.ts';
 import { prometheus } from '../../src/core/data/proto/proto.ts';
 import { createRandom } from '../../src/streams/random.ts';
@@ -107,7 +107,7 @@ function requestsOf(samples: readonly Sample[], time: 'timestamp' | 'arrivesMs')
       const bytes = Buffer.from(prometheus.WriteRequest.encode({ timeseries }).finish());
       for (let at = bytes.indexOf(MARKER_BYTES); at >= 0; at = bytes.indexOf(MARKER_BYTES, at))
         bytes.set(STALE_BYTES, at);
-      return new Uint8Array(SnappyJS.compress(bytes));
+      return new Uint8Array(compressSnappy(bytes));
     });
 }
 

@@ -5,10 +5,10 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
-import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
+import { compressSnappy } from '../../src/actors/base/stores/snappy.ts';
 import { prometheus } from '../../src/core/data/proto/proto.ts';
 import { startCluster } from '../support/cluster-process.ts';
 import { tempDirectory } from '../support/temp.ts';
@@ -30,9 +30,7 @@ function samplesFrom(second: number): Uint8Array<ArrayBuffer> {
     value: second + at,
     timestamp: START_MS + (second + at) * 1000,
   }));
-  return new Uint8Array(
-    SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries: [{ labels, samples }] }).finish()),
-  );
+  return new Uint8Array(compressSnappy(prometheus.WriteRequest.encode({ timeseries: [{ labels, samples }] }).finish()));
 }
 
 test('a day of rows, with three restarts', async () => {

@@ -1,7 +1,7 @@
 // Other programs that send samples to a simulated world: Prometheus by remote write, and the Collector by OTLP.
-import SnappyJS from 'snappyjs';
 import * as assert from 'uvu/assert';
 import type { World } from '../../scenarios/engine/world/world.ts';
+import { compressSnappy } from '../../src/actors/base/stores/snappy.ts';
 import type { BrokerId } from '../../src/core/base/ids.ts';
 import { opentelemetry, prometheus, vedette } from '../../src/core/data/proto/proto.ts';
 import { answerOf } from './scenes.ts';
@@ -43,7 +43,7 @@ export function writeBody(timeseries: prometheus.ITimeSeries[]): Uint8Array {
   const marker = Buffer.from(Float64Array.of(STALE).buffer);
   for (let found = bytes.indexOf(marker); found >= 0; found = bytes.indexOf(marker))
     bytes.writeBigUInt64LE(0x7ff0000000000002n, found);
-  return SnappyJS.compress(bytes);
+  return compressSnappy(bytes);
 }
 
 /** @param resource the name of a host, or the attributes of a resource. */

@@ -1,11 +1,11 @@
 // A broker with a receiver, and a Prometheus that sends it the samples of its targets, on virtual time.
-import SnappyJS from 'snappyjs';
 import { startGroupScraper } from '../../scenarios/engine/run/scraped.ts';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
 import type { World, WorldOptions } from '../../scenarios/engine/world/world.ts';
 import type { SendMessage } from '../../src/actors/alerts/send/send-message.ts';
 import { openQueue } from '../../src/actors/base/stores/queue/queue.ts';
+import { compressSnappy } from '../../src/actors/base/stores/snappy.ts';
 import { parseRuleFile } from '../../src/cli/manage/alerts/rule-file.ts';
 import { cached } from '../../src/core/base/cached.ts';
 import { crc32c } from '../../src/core/base/crc32c.ts';
@@ -38,7 +38,7 @@ function bodyOf({ labels }: Target, values: ReadonlyMap<string, number>, timesta
   const marker = Buffer.from(Float64Array.of(STALE).buffer);
   for (let found = bytes.indexOf(marker); found >= 0; found = bytes.indexOf(marker))
     bytes.writeBigUInt64LE(0x7ff0000000000002n, found);
-  return SnappyJS.compress(bytes);
+  return compressSnappy(bytes);
 }
 
 /** Returns a function that gives the samples of the next scrape. */

@@ -1,7 +1,7 @@
 // The exporters of a scenario. Each is scraped at an interval, and its samples go to a broker by remote write, as Prometheus sends them:
 // one request at a time, again and again until it is answered.
 import protobuf from 'protobufjs/minimal.js';
-import SnappyJS from 'snappyjs';
+import { compressSnappy } from '../../../src/actors/base/stores/snappy.ts';
 import { cached } from '../../../src/core/base/cached.ts';
 import type { Millis } from '../../../src/core/base/ids.ts';
 import { hostIdFrom } from '../../../src/core/base/instances.ts';
@@ -198,5 +198,5 @@ export function encodeWrite(request: Request): Uint8Array {
     }
     writer.ldelim();
   }
-  return SnappyJS.compress(writer.finish());
+  return compressSnappy(writer.finish());
 }

@@ -1,10 +1,10 @@
 // Sends the requests of Prometheus's remote write protocol over HTTP.
-import SnappyJS from 'snappyjs';
 import { describeError, invalidArgument, unavailable } from '../../core/base/errors.ts';
 import { limits } from '../../core/base/limits.ts';
 import { quotedAddress } from '../../core/base/net/secrets.ts';
 import { checkLogin } from '../../core/base/net/url-login.ts';
 import { isUrl, toUrl } from '../../core/base/net/url.ts';
+import { compressSnappy } from '../base/stores/snappy.ts';
 import type { RemoteWriteTarget } from '../features/remote-write/remote-writers.ts';
 import { beginningOf, type HttpOptions, httpRequest, retryAfterOf } from './outgoing/http-client.ts';
 
@@ -32,7 +32,7 @@ export function openRemoteWriteTarget(url: string, given: Partial<HttpOptions> =
   return {
     name: `${host}${pathname}`,
     async send(rows) {
-      const request = { method: 'POST', url, body: Buffer.from(SnappyJS.compress(rows)) };
+      const request = { method: 'POST', url, body: compressSnappy(rows) };
       const response = await httpRequest(request, options).catch((error: unknown) => {
         throw unavailable(`no response (${describeError(error)})`);
       });

@@ -2,7 +2,7 @@
 //
 //   remote read ─▶ chunks ─▶ the samples that are wanted ─▶ bodies of remote write ─▶ Import, a few at a time
 //                                  └─▶ the figures of hosts ─────────────────▲
-import SnappyJS from 'snappyjs';
+import { compressSnappy } from '../../actors/base/stores/snappy.ts';
 import { COUNTER_NAMES } from '../../core/data/host-figures/derived.ts';
 import type { Millis } from '../../core/base/ids.ts';
 import { limits } from '../../core/base/limits.ts';
@@ -159,7 +159,7 @@ async function storeFigures(
   const stored = await readStored(vedette, COUNTERS, [startMs - LOOKBACK_MS, endMs + LOOKBACK_MS]);
   const unsure = stored.warnings.length > 0 ? [...figures.instances] : instancesToMend(stored, startMs);
   if (unsure.length > 0) willMend(unsure);
-  for (const body of figures.bodies(startMs, stored)) await store(SnappyJS.compress(body));
+  for (const body of figures.bodies(startMs, stored)) await store(compressSnappy(body));
 }
 
 /** Returns the reason why the chunk is left out; null if `read` has succeeded. */

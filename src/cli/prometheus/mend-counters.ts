@@ -7,7 +7,7 @@
 //   1. It goes back in time, and never changes the newest sample. So live samples continue the mended ones.
 //   2. A sample changes only if the step after it shows more growth than the exporter had. So a second run changes nothing, or continues a
 //      run that was stopped.
-import SnappyJS from 'snappyjs';
+import { compressSnappy } from '../../actors/base/stores/snappy.ts';
 import { roundTo } from '../../core/base/text/decimals.ts';
 import { unavailable } from '../../core/base/errors.ts';
 import { sourceOf } from '../../core/data/host-figures/sources.ts';
@@ -125,7 +125,7 @@ async function mendSlice({ vedette, store }: MendPorts, host: Host, range: reado
     host.corrected += corrections.length;
   }
   for (const { body } of draft.requests()) {
-    const { rejected, reason } = await store(SnappyJS.compress(body));
+    const { rejected, reason } = await store(compressSnappy(body));
     if (rejected > 0) throw stopped(reason);
   }
   const times = new Set(Array.from(host.checked.values(), ({ time }) => time));

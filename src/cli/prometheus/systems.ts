@@ -1,9 +1,9 @@
 // The two systems that `import` and `compare` ask: a Prometheus, and this cluster. Both answer Prometheus's HTTP API.
-import SnappyJS from 'snappyjs';
-import { crc32c } from '../../actors/base/stores/native-functions.ts';
+import { compressSnappy } from '../../actors/base/stores/snappy.ts';
 import type { AdminClient } from '../../actors/transports/grpc/admin-client.ts';
 import { callDefinition } from '../../actors/transports/grpc/grpc-definitions.ts';
 import { beginningOf, httpRequest, type HttpResponse } from '../../actors/transports/outgoing/http-client.ts';
+import { crc32c } from '../../core/base/crc32c.ts';
 import { describeError, invalidArgument, unavailable, VedetteError } from '../../core/base/errors.ts';
 import type { Millis } from '../../core/base/ids.ts';
 import { isObject } from '../../core/base/is-object.ts';
@@ -127,7 +127,7 @@ export function openPrometheus(values: Values): Prometheus {
     api: ((path, parameters) => api(path, parameters).catch((error: unknown) => Promise.reject(failed(error)))) as Api,
     async *read(startMs, endMs, patterns = {}) {
       try {
-        const request = SnappyJS.compress(encodeReadRequest(startMs, endMs, patterns));
+        const request = compressSnappy(encodeReadRequest(startMs, endMs, patterns));
         yield* seriesIn(await call('read', forRead, Buffer.from(request)), name);
       } catch (error) {
         throw failed(error);

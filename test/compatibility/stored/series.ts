@@ -1,6 +1,6 @@
 // The samples of other programs in the fixtures, which are stored as series and not as rows.
 import { strict as assert } from 'node:assert';
-import { compress } from 'snappyjs';
+import { compressSnappy } from '../../../src/actors/base/stores/snappy.ts';
 import { prometheus } from '../../../src/core/data/proto/proto.ts';
 import { json, request } from '../program.ts';
 import { callOnce } from '../report.ts';
@@ -55,7 +55,7 @@ export function bodyOf(series: readonly Sent[]): Uint8Array {
   const bytes = Buffer.from(prometheus.WriteRequest.encode({ timeseries }).finish());
   const place = Buffer.from(Float64Array.of(STALE).buffer);
   for (let at = bytes.indexOf(place); at >= 0; at = bytes.indexOf(place)) STALE_BYTES.copy(bytes, at);
-  return compress(bytes);
+  return compressSnappy(bytes);
 }
 
 export async function remoteWrite(origin: string, series: readonly Sent[]): Promise<void> {

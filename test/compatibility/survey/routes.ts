@@ -1,5 +1,5 @@
 // Calls every route with all its parameters, and notes the status and the fields of each answer. A server that lacks a route has no names for it.
-import { compress } from 'snappyjs';
+import { compressSnappy } from '../../../src/actors/base/stores/snappy.ts';
 import { prometheus } from '../../../src/core/data/proto/proto.ts';
 import { json, otlpGauge, request } from '../program.ts';
 import { fieldsOf, type Names } from './names.ts';
@@ -107,7 +107,7 @@ export async function surveyChanges(call: Call, own: string, webhook: string): P
   await call('POST /otlp/v1/metrics', otlpGauge(own, 'jobs', Date.now(), 1));
   const labels = Object.entries({ __name__: 'jobs', instance: 'pushed' }).map(([name, value]) => ({ name, value }));
   const timeseries = [{ labels, samples: [{ timestamp: Date.now(), value: 1 }] }];
-  await call('POST /prometheus/api/v1/write', compress(prometheus.WriteRequest.encode({ timeseries }).finish()));
+  await call('POST /prometheus/api/v1/write', compressSnappy(prometheus.WriteRequest.encode({ timeseries }).finish()));
 
   const receiver = `/api/v1/alerts/receivers/{name=${own}}`;
   await call(`PUT ${receiver}`, { url: `${webhook}/test`, kind: 'dingtalk', secret: 's', dashboard: webhook });

@@ -4,7 +4,6 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { compress } from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { fillPath } from '../../../src/actors/base/api/http-path.ts';
@@ -12,6 +11,7 @@ import type { Server } from '../../../src/actors/base/api/table/entry.ts';
 import type { Answer, Call, CallArguments, Json } from '../../../src/actors/base/api/table/json.ts';
 import { entryOf, isServedBy, type RouteKey, routeKeys, splitKey } from '../../../src/actors/base/api/table/routes.ts';
 import { schemas } from '../../../src/actors/base/api/table/schemas.ts';
+import { compressSnappy } from '../../../src/actors/base/stores/snappy.ts';
 import { failJob } from '../../support/failed-job.ts';
 import { GRAFANA_DASHBOARD } from '../../support/grafana-dashboards.ts';
 import { type ClusterProcess, startCluster } from '../../support/cluster-process.ts';
@@ -301,7 +301,11 @@ async function speakProtocols({ server, call, post, form }: Client): Promise<voi
   }
   for (const query of ['1', '"a"', `${selector}[1m]`]) await call('GET /prometheus/api/v1/query', { query: { query } });
   await call('GET /prometheus/api/v1/label/{name}/values', { params: { name: 'instance' }, query: { limit: '1' } });
-  await post('POST /prometheus/api/v1/write', 'application/x-protobuf', Uint8Array.from(compress(new Uint8Array())));
+  await post(
+    'POST /prometheus/api/v1/write',
+    'application/x-protobuf',
+    Uint8Array.from(compressSnappy(new Uint8Array())),
+  );
 
   const dataPoints = [now, 1].map((seconds) => ({ timeUnixNano: `${seconds}000000000`, asDouble: 0 }));
   const resource = { attributes: [{ key: 'host.name', value: { stringValue: server } }] };

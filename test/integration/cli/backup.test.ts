@@ -9,7 +9,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freePortBase } from '../../../scenarios/engine/live/ports.ts';
 import type { Json } from '../../../src/actors/base/api/table/json.ts';
-import { crc32c } from '../../../src/actors/base/stores/native-functions.ts';
+import { crc32c } from '../../../src/core/base/crc32c.ts';
 import { failJob } from '../../support/failed-job.ts';
 import { tempDirectory } from '../../support/temp.ts';
 import { until } from '../../support/until.ts';

@@ -7,12 +7,12 @@ import { once } from 'node:events';
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import { basename, join, resolve } from 'node:path';
-import { compress } from 'snappyjs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { credentialsText, startSeaweed } from '../../../bench/support/seaweed.ts';
 import { freePortBase } from '../../../scenarios/engine/live/ports.ts';
 import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import { compressSnappy } from '../../../src/actors/base/stores/snappy.ts';
 import { createMonitorClients } from '../../../src/actors/transports/grpc/grpc-client.ts';
 import { bucketAt } from '../../../src/cli/manage/backup/bucket/access.ts';
 import type { Uploaded } from '../../../src/cli/manage/backup/bucket/upload.ts';
@@ -115,7 +115,7 @@ async function importDay(port: number, day: number): Promise<void> {
     labels: Object.entries({ __name__: 'waiting', instance: host }).map(([name, value]) => ({ name, value })),
     samples: [1, 2, 3].map((minute) => ({ timestamp: firstMs + day * DAY_MS + minute * MINUTE_MS, value: number })),
   }));
-  const body = new Uint8Array(compress(prometheus.WriteRequest.encode({ timeseries }).finish()));
+  const body = new Uint8Array(compressSnappy(prometheus.WriteRequest.encode({ timeseries }).finish()));
   const clients = createMonitorClients();
   const isTaken = () =>
     clients

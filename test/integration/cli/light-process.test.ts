@@ -1,7 +1,7 @@
 // level: slow
 // What a process loads and holds, as bin/vedette starts it.
 import { spawnSync } from 'node:child_process';
-import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { test } from 'uvu';
@@ -40,6 +40,24 @@ test('the command cluster loads no code of a broker', () => {
   const sources = sourcesOf('cluster', '--help');
   assert.match(sources, 'cluster-tables.ts');
   for (const part of ['actors/cluster/raft/', 'rules/built-in.ts', 'lezer']) assert.not.match(sources, part);
+});
+
+test('agents and brokers say why their addon cannot be loaded, but nothing if it is turned off', () => {
+  const damaged = join(tempDirectory('addon'), 'vedette.node');
+  writeFileSync(damaged, 'not a library');
+  const logOf = (addon: string, args: readonly string[]) =>
+    runAfter(`process.env.VEDETTE_NATIVE = ${JSON.stringify(addon)};`, args).stderr;
+  // The wrong flags end the processes before they do anything.
+  for (const args of [
+    ['agent', '--brokers', '127.0.0.1:1', '--interval', 'never'],
+    ['broker', '--id', 'b1', '--data', tempDirectory('data'), '--grpc', 'a b', '--http', 'a b'],
+  ]) {
+    assert.match(
+      logOf(damaged, args),
+      /WARN +the native addon \S+vedette.node cannot be loaded: .*Install vedette again/,
+    );
+    assert.not.match(logOf('0', args), 'addon');
+  }
 });
 
 test('the files of the bundle export plain properties, which V8 can inline', () => {

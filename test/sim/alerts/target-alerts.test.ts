@@ -1,12 +1,12 @@
 // level: slow
 // watchdog: 180s
 // Alerts about scraped targets and silent jobs, and the labels by which they are routed: whole brokers on virtual time.
-import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
 import { RunningTarget } from '../../../src/actors/agent/watch/scrape/running-target.ts';
 import type { SendMessage } from '../../../src/actors/alerts/send/send-message.ts';
+import { compressSnappy } from '../../../src/actors/base/stores/snappy.ts';
 import { parseRuleFile } from '../../../src/cli/manage/alerts/rule-file.ts';
 import { FEATURES, REQUIRED_FEATURES } from '../../../src/core/features/control/features.ts';
 import type { BrokerId } from '../../../src/core/base/ids.ts';
@@ -46,7 +46,7 @@ function requestOf(targets: Iterable<Target>, timestamp: number): vedette.v1.IWr
   const marker = Buffer.from(Float64Array.of(STALE).buffer);
   for (let found = bytes.indexOf(marker); found >= 0; found = bytes.indexOf(marker))
     bytes.writeBigUInt64LE(0x7ff0000000000002n, found);
-  return { body: SnappyJS.compress(bytes) };
+  return { body: compressSnappy(bytes) };
 }
 
 /** A broker, and a Prometheus that scrapes `targets`. */

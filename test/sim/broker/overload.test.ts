@@ -1,12 +1,12 @@
 // level: slow
 // watchdog: 120s
 // The brokers do not blame hosts for their own trouble. Complete brokers run on virtual time. scenarios/alerts/overload.yaml starves all of them.
-import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
 import type { World } from '../../../scenarios/engine/world/world.ts';
 import type { SendMessage } from '../../../src/actors/alerts/send/send-message.ts';
+import { compressSnappy } from '../../../src/actors/base/stores/snappy.ts';
 import type { BrokerId } from '../../../src/core/base/ids.ts';
 import { prometheus } from '../../../src/core/data/proto/proto.ts';
 import { allReady, answerOf, listHosts, startAgent } from '../../support/scenes.ts';
@@ -149,7 +149,7 @@ test('a host that reports by remote write once a minute stays online while the b
     value,
   }));
   const timeseries = [{ labels, samples: [{ timestamp: cluster.clock.now(), value: 1 }] }];
-  const body = SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish());
+  const body = compressSnappy(prometheus.WriteRequest.encode({ timeseries }).finish());
   const sent = cluster.fetchJson(`http-${first}:1`, '/prometheus/api/v1/write', { method: 'POST', body });
   await answerOf(cluster, 'the samples are acknowledged', sent);
   await cluster.advance(10_000);

@@ -3,9 +3,9 @@
 // Complete brokers on virtual time: what they know about leaders, links and members, which brokers they refuse, and how they stop and fail.
 import { strict as assert } from 'node:assert';
 import { ReplaySubject, Subject } from 'rxjs';
-import SnappyJS from 'snappyjs';
 import { test } from 'uvu';
 import { NO_FIGURES } from '../../../src/actors/base/api/metrics-text.ts';
+import { compressSnappy } from '../../../src/actors/base/stores/snappy.ts';
 import { prometheusText } from '../../../src/actors/broker/broker-metrics.ts';
 import type { ClusterStatus } from '../../../src/actors/base/api/admin-service.ts';
 import { brokerRoutes } from '../../../src/actors/broker/broker-routes.ts';
@@ -447,7 +447,7 @@ test('/readyz of a restarted broker answers 200 only when it has the entries tha
   }));
   for (const value of ['a', 'b', 'c', 'd', 'e']) {
     const timeseries = [{ labels: [{ name: '__name__', value }], samples }];
-    const body = SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish());
+    const body = compressSnappy(prometheus.WriteRequest.encode({ timeseries }).finish());
     const written = cluster.broker(id(1)).service.write({ body }, { forwarded: false, remoteAddress: '' });
     await cluster.advance(500);
     assert.equal((await written).stored, samples.length);

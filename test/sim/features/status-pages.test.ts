@@ -1,11 +1,11 @@
 // level: full
 // A status page as its visitors see it: a whole broker with a history, on virtual time.
 import { strict as assert } from 'node:assert';
-import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
 import type { HttpReply, Route } from '../../../src/actors/base/api/http-route.ts';
 import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import { compressSnappy } from '../../../src/actors/base/stores/snappy.ts';
 import { createPublicPages } from '../../../src/actors/features/status-pages/public-routes.ts';
 import type { BrokerId } from '../../../src/core/base/ids.ts';
 import { prometheus } from '../../../src/core/data/proto/proto.ts';
@@ -67,7 +67,7 @@ test('a page shows days and outages, leaves days without data empty, and has no 
     name,
     value,
   }));
-  const body = SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries: [{ labels, samples }] }).finish());
+  const body = compressSnappy(prometheus.WriteRequest.encode({ timeseries: [{ labels, samples }] }).finish());
   await answerOf(world, 'the import', world.broker(id).service.import({ body }, CALL));
   await assert.rejects(visit(), /no such status page/);
   await call('PUT', 'status-pages/acme', PAGE);

@@ -1,8 +1,8 @@
 // level: full
 // What programs that speak Prometheus's protocols expect beyond plain queries: histograms, federation, ALERTS and parameters.
-import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { compressSnappy } from '../../../src/actors/base/stores/snappy.ts';
 import type { BrokerId } from '../../../src/core/base/ids.ts';
 import { opentelemetry, prometheus, vedette } from '../../../src/core/data/proto/proto.ts';
 import { answerOf, started } from '../../support/scenes.ts';
@@ -25,7 +25,7 @@ function remoteWrite(...all: (readonly [Record<string, string>, prometheus.ITime
     labels: Object.entries(labels).map(([name, value]) => ({ name, value })),
     ...series,
   }));
-  return write(WriteFormat.REMOTE_WRITE_1, SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish()));
+  return write(WriteFormat.REMOTE_WRITE_1, compressSnappy(prometheus.WriteRequest.encode({ timeseries }).finish()));
 }
 
 async function page(path: string, parameters: Record<string, string> | [string, string][]): Promise<string> {

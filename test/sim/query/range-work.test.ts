@@ -2,9 +2,9 @@
 // The work of queries across the border of files and memory. One host has a file and a series that has left memory. The others have sent
 // the same hours afterwards, so all their samples are both in the log and in memory.
 import { strict as assert } from 'node:assert';
-import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import { compressSnappy } from '../../../src/actors/base/stores/snappy.ts';
 import { valueCountOf } from '../../../src/core/data/history/host-entries.ts';
 import type { BrokerId, HostId } from '../../../src/core/base/ids.ts';
 import { shardOf } from '../../../src/core/data/cluster/placement.ts';
@@ -43,7 +43,7 @@ async function write(name: string, instance: string, from: number, to: number): 
     timestamp: START + (from + at) * MINUTE_MS + 1,
     value: from + at,
   }));
-  const body = SnappyJS.compress(
+  const body = compressSnappy(
     Buffer.from(prometheus.WriteRequest.encode({ timeseries: [{ labels, samples }] }).finish()),
   );
   const written = cluster.broker(ASKED).service.write({ body }, { forwarded: false, remoteAddress: '' });

@@ -1,10 +1,10 @@
 // level: slow
 // Range queries that a dashboard repeats. Each answer is compared with the one that `nocache=1` gives.
-import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
 import type { World, WorldOptions } from '../../../scenarios/engine/world/world.ts';
+import { compressSnappy } from '../../../src/actors/base/stores/snappy.ts';
 import { schemaOf } from '../../../src/actors/cluster/shard/schemas.ts';
 import type { BrokerId, Millis } from '../../../src/core/base/ids.ts';
 import { limits } from '../../../src/core/base/limits.ts';
@@ -48,7 +48,7 @@ async function write(cluster: World, labels: Record<string, string>, [from, to]:
     value: plus + ((timestamp / 15_000) % 50) ** 2 / 8,
   }));
   const pairs = Object.entries({ __name__: 'jobs_total', ...labels }).map(([name, value]) => ({ name, value }));
-  const body = SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries: [{ labels: pairs, samples }] }).finish());
+  const body = compressSnappy(prometheus.WriteRequest.encode({ timeseries: [{ labels: pairs, samples }] }).finish());
   const request = { format: vedette.v1.WriteFormat.REMOTE_WRITE_1, body };
   const { rejected } = await answerOf(cluster, 'the samples', cluster.broker(FIRST).service.write(request, CALLER));
   assert.is(rejected, 0);

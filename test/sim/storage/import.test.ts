@@ -1,10 +1,10 @@
 // level: slow
 // Old samples that an admin imports beside live ones: whole brokers on virtual time, with a history.
-import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
 import type { World, WorldOptions } from '../../../scenarios/engine/world/world.ts';
+import { compressSnappy } from '../../../src/actors/base/stores/snappy.ts';
 import { describeError, unavailable, type VedetteError } from '../../../src/core/base/errors.ts';
 import type { BrokerId } from '../../../src/core/base/ids.ts';
 import { prometheus, vedette } from '../../../src/core/data/proto/proto.ts';
@@ -35,7 +35,7 @@ async function started(options: Partial<WorldOptions> = {}): Promise<World> {
 function bodyOf(instance: string, times: readonly number[]): Uint8Array {
   const labels = Object.entries({ __name__: 'up', instance, job: 'node' }).map(([name, value]) => ({ name, value }));
   const samples = times.map((timestamp) => ({ timestamp, value: Math.sin(timestamp) }));
-  return SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries: [{ labels, samples }] }).finish());
+  return compressSnappy(prometheus.WriteRequest.encode({ timeseries: [{ labels, samples }] }).finish());
 }
 
 function importUp(world: World, instance: string, times: readonly number[], at = 0) {

@@ -1,10 +1,10 @@
 // level: slow
 // What other programs send comes back under its own name: any instance, the names of Prometheus 3, and the resources of OTLP.
-import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
 import type { World } from '../../../scenarios/engine/world/world.ts';
+import { compressSnappy } from '../../../src/actors/base/stores/snappy.ts';
 import type { BrokerId } from '../../../src/core/base/ids.ts';
 import { opentelemetry, prometheus } from '../../../src/core/data/proto/proto.ts';
 import { allReady, answerOf, listHosts, started } from '../../support/scenes.ts';
@@ -26,7 +26,7 @@ function write(cluster: World, series: readonly Labels[], timestamp = cluster.cl
     labels: Object.entries(labels).map(([name, text]) => ({ name, value: text })),
     samples: [{ timestamp, value }],
   }));
-  const body = SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish());
+  const body = compressSnappy(prometheus.WriteRequest.encode({ timeseries }).finish());
   return call(cluster, '/prometheus/api/v1/write', { method: 'POST', body });
 }
 

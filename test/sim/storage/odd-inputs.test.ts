@@ -1,8 +1,8 @@
 // What a broker accepts comes back as it was sent. The rest is refused with a reason, and costs only itself.
-import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { World } from '../../../scenarios/engine/world/world.ts';
+import { compressSnappy } from '../../../src/actors/base/stores/snappy.ts';
 import type { BrokerId } from '../../../src/core/base/ids.ts';
 import { prometheus, vedette } from '../../../src/core/data/proto/proto.ts';
 import { answerOf, listHosts, started } from '../../support/scenes.ts';
@@ -21,7 +21,7 @@ function write(cluster: World, series: readonly Labels[]) {
     labels: Object.entries({ __name__: 'k', instance: 'h', ...labels }).map(([name, text]) => ({ name, value: text })),
     samples: [{ timestamp: cluster.clock.now(), value }],
   }));
-  const body = SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish());
+  const body = compressSnappy(prometheus.WriteRequest.encode({ timeseries }).finish());
   return call(cluster, '/prometheus/api/v1/write', { method: 'POST', body });
 }
 

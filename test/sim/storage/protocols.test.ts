@@ -1,10 +1,10 @@
 // level: slow
 // Samples that come from other programs, and rows that go on to other systems: whole brokers on virtual time.
-import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
 import type { World } from '../../../scenarios/engine/world/world.ts';
+import { compressSnappy } from '../../../src/actors/base/stores/snappy.ts';
 import { unavailable, type VedetteError } from '../../../src/core/base/errors.ts';
 import type { BrokerId } from '../../../src/core/base/ids.ts';
 import { opentelemetry, prometheus, type vedette } from '../../../src/core/data/proto/proto.ts';
@@ -30,7 +30,7 @@ test('samples of a Prometheus are stored, also while brokers die; its hosts are 
     const body = prometheus.WriteRequest.encode({ timeseries: [{ labels, samples: [{ timestamp: at, value: 1 }] }] });
     return cluster.fetchJson(http(first), '/prometheus/api/v1/write', {
       method: 'POST',
-      body: SnappyJS.compress(body.finish()),
+      body: compressSnappy(body.finish()),
     });
   };
   const sent: number[] = [];
@@ -71,7 +71,7 @@ test('a target that Prometheus cannot reach is offline, even if a recording rule
       labels: Object.entries({ __name__: 'up', instance, job: 'node' }).map(([name, text]) => ({ name, value: text })),
       samples: [{ timestamp: cluster.clock.now(), value }],
     }));
-    const body = SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish());
+    const body = compressSnappy(prometheus.WriteRequest.encode({ timeseries }).finish());
     const sent = cluster.fetchJson(http(id), '/prometheus/api/v1/write', { method: 'POST', body });
     assert.is((await answerOf(cluster, 'the samples are acknowledged', sent)).status, 200);
     await cluster.advance(30_000);
@@ -96,7 +96,7 @@ function write(
     labels: Object.entries({ __name__: 'm', instance: 'h', ...labels }).map(([name, value]) => ({ name, value })),
     samples: times.map((timestamp) => ({ timestamp, value: 1 })),
   }));
-  const body = SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish());
+  const body = compressSnappy(prometheus.WriteRequest.encode({ timeseries }).finish());
   const { service } = cluster.broker(cluster.ids[0] as BrokerId);
   return answerOf(
     cluster,
@@ -131,7 +131,7 @@ test('a sender over a limit on series is told so by every broker, whether it lea
       ],
       samples: [{ timestamp: cluster.clock.now(), value: 1 }],
     }));
-    const body = SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish());
+    const body = compressSnappy(prometheus.WriteRequest.encode({ timeseries }).finish());
     const sent = cluster.fetchJson(http(id), '/prometheus/api/v1/write', { method: 'POST', body });
     const answer = await answerOf(cluster, 'the answer', sent);
     assert.is(answer.status, 400);

@@ -1,11 +1,11 @@
 // level: slow
 // Many slow senders share the writes and messages of a tick, and nobody else waits for it. Complete brokers run on virtual time.
-import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
 import type { World } from '../../../scenarios/engine/world/world.ts';
 import { openEndMark } from '../../../src/actors/base/stores/log/end-mark.ts';
+import { compressSnappy } from '../../../src/actors/base/stores/snappy.ts';
 import type { BrokerId } from '../../../src/core/base/ids.ts';
 import { limits } from '../../../src/core/base/limits.ts';
 import { prometheus, vedette } from '../../../src/core/data/proto/proto.ts';
@@ -62,7 +62,7 @@ function remoteWrite(cluster: World, host: string, broker: number, series = 1) {
     labels: Object.entries({ __name__: `load_${n}`, instance: host }).map(([name, value]) => ({ name, value })),
     samples: [{ value: 1, timestamp: Math.floor(cluster.clock.now()) }],
   }));
-  const body = SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish());
+  const body = compressSnappy(prometheus.WriteRequest.encode({ timeseries }).finish());
   const { service } = cluster.broker(cluster.ids[broker % 3] as BrokerId);
   const request = vedette.v1.WriteRequest.create({ format: vedette.v1.WriteFormat.REMOTE_WRITE_1, body });
   return service.write(request, { forwarded: false, remoteAddress: host, connection: host });

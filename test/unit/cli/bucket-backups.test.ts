@@ -6,7 +6,6 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { crc32c } from '../../../src/actors/base/stores/native-functions.ts';
 import { openBucket, WriteRefused } from '../../../src/actors/transports/s3/bucket.ts';
 import { accessOf, parseCredentials } from '../../../src/cli/manage/backup/bucket/access.ts';
 import {
@@ -24,6 +23,7 @@ import { pruneBucket, saveMakingRoom } from '../../../src/cli/manage/backup/buck
 import { upload } from '../../../src/cli/manage/backup/bucket/upload.ts';
 import { openFile } from '../../../src/cli/manage/backup/data-files.ts';
 import { mergedInto } from '../../../src/cli/manage/backup/sources.ts';
+import { crc32c } from '../../../src/core/base/crc32c.ts';
 import { historyFile } from '../../../src/core/data/history/files.ts';
 import { limits } from '../../../src/core/base/limits.ts';
 import { DAY_MS } from '../../../src/core/base/text/units.ts';

@@ -1,7 +1,7 @@
 // How a dashboard passes remote writes on. Its brokers are fake: they only record what they receive.
 import { strict as assert } from 'node:assert';
-import SnappyJS from 'snappyjs';
 import { test } from 'uvu';
+import { compressSnappy } from '../../../src/actors/base/stores/snappy.ts';
 import { createSampleForwarder } from '../../../src/actors/dashboard/sample-forwarder.ts';
 import { VedetteError } from '../../../src/core/base/errors.ts';
 import { prometheus, vedette } from '../../../src/core/data/proto/proto.ts';
@@ -41,7 +41,7 @@ function forward(behaviour: Behaviour) {
         samples: times.map((timestamp) => ({ timestamp, value: 1 })),
       }));
       return forwarder.write(
-        { body: SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish()) },
+        { body: compressSnappy(prometheus.WriteRequest.encode({ timeseries }).finish()) },
         { hosts },
       );
     },

@@ -2,9 +2,9 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import protobuf from 'protobufjs/minimal.js';
-import SnappyJS from 'snappyjs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { uncompressSnappy } from '../../../src/actors/base/stores/snappy.ts';
 import { copySlice, exitCodeOf, type Tally } from '../../../src/cli/prometheus/copy-slice.ts';
 import { openPrometheus } from '../../../src/cli/prometheus/systems.ts';
 import { crc32c } from '../../../src/core/base/crc32c.ts';
@@ -39,7 +39,7 @@ async function imported(...chunks: (readonly [type: number, hex: string])[]) {
   const tally: Tally = { samples: 0, scrapedByVedette: 0, leftOut: {} };
   const samples: unknown[] = [];
   async function store(body: Uint8Array) {
-    const { timeseries } = prometheus.WriteRequest.decode(SnappyJS.uncompress(body));
+    const { timeseries } = prometheus.WriteRequest.decode(uncompressSnappy(body));
     for (const { timestamp, value } of timeseries.flatMap((series) => series.samples ?? []))
       samples.push([(timestamp ?? 0) - START, value]);
     return { stored: 0, rejected: 0 } as never;

@@ -1,10 +1,10 @@
 // An agent sends the scrapes of many targets in one call, and each still gets its own answer.
-import SnappyJS from 'snappyjs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createMemoryDisk } from '../../../scenarios/engine/world/memory-disk.ts';
 import { startScrapeSender } from '../../../src/actors/agent/watch/scrape/scrape-sender.ts';
 import { openQueue } from '../../../src/actors/base/stores/queue/queue.ts';
+import { compressSnappy } from '../../../src/actors/base/stores/snappy.ts';
 import { schemaOf } from '../../../src/actors/cluster/shard/schemas.ts';
 import { createSampleIntake } from '../../../src/actors/storage/protocols/sample-intake.ts';
 import { crc32c } from '../../../src/core/base/crc32c.ts';
@@ -25,7 +25,7 @@ function scrapeOf(host: string, at: number): Uint8Array {
   const known = new KnownSeries({ instance: host });
   const scrape = new Scrape({ known, at, number: 1, limits: limits.scrape });
   finish(scrape.read('jobs 1\n'));
-  finish(scrape.finish(0, (request) => bodies.push(SnappyJS.compress(request))));
+  finish(scrape.finish(0, (request) => bodies.push(compressSnappy(request))));
   return vedette.v1.QueuedScrape.encode({ job: 'app', target: host, bodies, showsLife: true }).finish();
 }
 

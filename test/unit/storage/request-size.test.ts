@@ -2,10 +2,10 @@
 // level: slow
 import { readdirSync } from 'node:fs';
 import protobuf from 'protobufjs';
-import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readYaml as readScenario } from '../../../scenarios/engine/yaml-file.ts';
+import { compressSnappy } from '../../../src/actors/base/stores/snappy.ts';
 import { parseBrowserMessage } from '../../../src/actors/dashboard/live/browser-messages.ts';
 import { createSampleIntake } from '../../../src/actors/storage/protocols/sample-intake.ts';
 import { schemaOf } from '../../../src/actors/cluster/shard/schemas.ts';
@@ -112,15 +112,15 @@ test('a large batch of a Collector is stored, unless its new series would fill t
 });
 
 test('remote write with too many symbols, series or histograms is refused', async () => {
-  assert.match(await write(REMOTE_WRITE_2, SnappyJS.compress(times(1_100_000, field(4)))), /1000000 symbols/);
+  assert.match(await write(REMOTE_WRITE_2, compressSnappy(times(1_100_000, field(4)))), /1000000 symbols/);
   const series = field(1, field(1, field(1, '__name__'), field(2, 'a')));
-  assert.match(await write(REMOTE_WRITE_1, SnappyJS.compress(times(510_000, series))), /500000 series/);
+  assert.match(await write(REMOTE_WRITE_1, compressSnappy(times(510_000, series))), /500000 series/);
   const histograms = field(
     1,
     field(1, field(1, '__name__'), field(2, 'a')),
     times(60_000, field(4, Uint8Array.of(0x20, 0x7f))),
   );
-  assert.match(await write(REMOTE_WRITE_1, SnappyJS.compress(histograms)), /50000 native histograms/);
+  assert.match(await write(REMOTE_WRITE_1, compressSnappy(histograms)), /50000 native histograms/);
 });
 
 test('JSON may be neither too deep nor too wide; brackets in texts do not count', () => {

@@ -1,5 +1,5 @@
 // Finds the payloads of one group in a log segment, so that a fault can damage only this group.
-import { crc32c } from '../../../../src/actors/base/stores/native-functions.ts';
+import { crc32c } from '../../../../src/core/base/crc32c.ts';
 import { type GroupId, groupNumber } from '../../../../src/core/base/ids.ts';
 import { SEGMENT_HEADER_BYTES } from '../../../../src/core/data/raft-log/log-format.ts';
 import { type ReadBatch, readBatch } from '../../../../src/core/data/raft-log/log-tail.ts';

@@ -1,6 +1,6 @@
 // The real log store on a simulated disk.
-import { crc32c } from '../../../../src/actors/base/stores/native-functions.ts';
 import { openLog } from '../../../../src/actors/base/stores/log/create-log-store.ts';
+import { crc32c } from '../../../../src/core/base/crc32c.ts';
 import type { Random } from '../../../../src/streams/random.ts';
 import { payloadsOfGroup } from './group-payloads.ts';
 import { createLatency } from './latency.ts';

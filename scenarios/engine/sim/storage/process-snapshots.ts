@@ -3,11 +3,11 @@
 import { Observable } from 'rxjs';
 import { createSnapshotReceiver } from '../../../../src/actors/cluster/raft/snapshots/snapshot-receiver.ts';
 import { createSnapshotSender } from '../../../../src/actors/cluster/raft/snapshots/snapshot-sender.ts';
-import { crc32c } from '../../../../src/actors/base/stores/native-functions.ts';
 import type { SnapshotPorts } from '../../../../src/actors/cluster/raft/snapshots/group-snapshots.ts';
 import type { RaftGroup, StateMachine } from '../../../../src/actors/cluster/raft/raft-group.ts';
 import type { LogEntry } from '../../../../src/actors/base/stores/log/log-store.ts';
 import { openSnapshots, type SnapshotStore } from '../../../../src/actors/base/stores/snapshots/snapshots.ts';
+import { crc32c } from '../../../../src/core/base/crc32c.ts';
 import type { BrokerId, GroupId, LogIndex, Millis } from '../../../../src/core/base/ids.ts';
 import type { SnapshotLimits } from '../../../../src/core/base/limits.ts';
 import type { ClockView } from '../../../../src/streams/time/clock-view.ts';

@@ -1,12 +1,11 @@
-// Functions that exist twice: in C++ if the addon was built, and in TypeScript. Tests check that both have the same results.
+// The functions of the native addon (native/). A system without a C++ compiler has no addon, so each export says what happens without it.
+import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
+import { describeError } from '../../../core/base/errors.ts';
 import type { Unpack } from '../../../core/data/blocks/column.ts';
 import { KINDS } from '../../../core/data/compute/functions.ts';
 import type { Job, Reduce, Reduced } from '../../../core/data/compute/job.ts';
-import { crc32c as portableCrc32c } from '../../../core/base/crc32c.ts';
-import type { Crc32c } from '../../../core/data/raft-log/log-format.ts';
-import { type ExpandSnappy, expandSnappy as portableExpandSnappy } from '../../../core/data/protocols/snappy.ts';
 import { packageRoot } from './package-root.ts';
 
 /** See native/write_durably.cc. Neither the chunks nor their list may change until `done` is called. */
@@ -22,9 +21,6 @@ type NativeListSockets = (
   countMax: number,
   done: (errno: number, numbers: Float64Array, addresses: Uint32Array) => void,
 ) => void;
-
-/** The addon is used for at least this many bytes. For fewer, the call costs more than it saves. */
-const NATIVE_BYTES_MIN = 128;
 
 /** The fields of adjtimex(2), and its result as `state`. */
 export type KernelClock = Readonly<
@@ -51,7 +47,6 @@ export type KernelClock = Readonly<
 >;
 
 interface Addon {
-  crc32c(bytes: Uint8Array, seed: number): number;
   /** See native/reduce_binding.cc. */
   reduce(
     numbers: Float64Array,
@@ -62,11 +57,7 @@ interface Addon {
     columns: Int32Array,
     groupOfSeries: Int32Array,
   ): Reduced;
-  /** Missing in an addon that release 0.1.0 built. */
-  expandSnappy?: ExpandSnappy;
-  /** Missing in an addon that a release before 0.4.0 built. */
-  unpack?: Unpack;
-  compressSnappy?: (bytes: Uint8Array) => Uint8Array;
+  unpack: Unpack;
   /** Missing on systems other than Linux. */
   writeDurably?: NativeWriteDurably;
   readCached?: (descriptor: number, into: Uint8Array, position: number) => boolean;
@@ -80,24 +71,19 @@ interface Addon {
   trimMemory?: () => void;
 }
 
-function load(): Addon | null {
-  const setting = process.env['VEDETTE_NATIVE'];
-  if (setting === '0') return null;
+function load(): { readonly addon: Addon | null; readonly problem: string | null } {
+  const setting = process.env['VEDETTE_NATIVE'] || undefined;
+  const path = setting ?? fileURLToPath(new URL('dist/native/vedette.node', packageRoot));
+  // The set-up has said why it built none.
+  if (setting === '0' || (setting === undefined && !existsSync(path))) return { addon: null, problem: null };
   try {
-    const path = setting ?? fileURLToPath(new URL('dist/native/vedette.node', packageRoot));
-    const addon: unknown = createRequire(import.meta.url)(path);
-    return isAddon(addon) ? addon : null;
-  } catch {
-    // The setup has already reported that there is no compiler.
-    return null;
+    return { addon: createRequire(import.meta.url)(path) as Addon, problem: null };
+  } catch (error) {
+    const [cause] = describeError(error).split('\n');
+    const remedy = 'Install vedette again, or run "npm run native:build" in its sources';
+    const problem = `the native addon ${path} cannot be loaded: ${cause}. Queries and writes are slower, and --connections is off. ${remedy}`;
+    return { addon: null, problem };
   }
-}
-
-function crc32cBySize(addon: Addon): Crc32c {
-  return (bytes, seed = 0, from = 0, to = bytes.length) => {
-    if (to - from < NATIVE_BYTES_MIN) return portableCrc32c(bytes, seed, from, to);
-    return addon.crc32c(from === 0 && to === bytes.length ? bytes : bytes.subarray(from, to), seed);
-  };
 }
 
 function reduceBy(addon: Addon, job: Job): Reduced {
@@ -109,22 +95,13 @@ function reduceBy(addon: Addon, job: Job): Reduced {
   return addon.reduce(Float64Array.from(numbers), slabs, headers, hosts, schemas, columns, groupOfSeries);
 }
 
-function isAddon(value: unknown): value is Addon {
-  if (typeof value !== 'object' || value === null) return false;
-  return ['crc32c', 'reduce'].every((name) => typeof Reflect.get(value, name) === 'function');
-}
+const { addon, problem } = load();
 
-const addon = load();
+/** Why an addon that should be there cannot be loaded. Brokers and agents log it when they start. */
+export const addonProblem = problem;
 
 /** False if the addon cannot be loaded, or is turned off with VEDETTE_NATIVE=0. */
 export const isNative = addon !== null;
-
-export const crc32c: Crc32c = addon === null ? portableCrc32c : crc32cBySize(addon);
-
-export const expandSnappy: ExpandSnappy = addon?.expandSnappy ?? portableExpandSnappy;
-
-/** Null without the addon; the package snappyjs does the same, which is slow in an agent. */
-export const nativeCompressSnappy = addon?.compressSnappy ?? null;
 
 /** Null without the addon; core/data/compute/reduce.ts does the same. */
 export const nativeReduce: Reduce | null = addon === null ? null : (job) => reduceBy(addon, job);

@@ -16,7 +16,7 @@ import type { ReportedSeries } from '../../../core/data/protocols/reported-serie
 import type { ReportingHosts } from '../../../core/data/protocols/reporting-hosts.ts';
 import { SampleBatch } from '../../../core/data/protocols/sample-batch.ts';
 import { SeriesBlocks } from '../../../core/data/protocols/series-blocks.ts';
-import { snappyHead, uncompressSnappy } from '../../../core/data/protocols/snappy.ts';
+import { snappyLength } from '../../../core/data/protocols/snappy.ts';
 import { MalformedMessage } from '../../../core/data/protocols/wire-reader.ts';
 import type { DefinitionPool } from '../../../core/data/series/definition-pool.ts';
 import { sizeText } from '../../../core/base/text/units.ts';
@@ -29,7 +29,7 @@ import { runWork, whenAborted } from '../../../streams/run-work.ts';
 import { hostCheck } from '../../cluster/access/tokens.ts';
 import { TOKEN_HOST_LENGTH_MAX, TOKEN_HOSTS_MAX } from '../../base/api/caller.ts';
 import type { CallContext } from '../../base/api/monitor-service.ts';
-import { expandSnappy } from '../../base/stores/native-functions.ts';
+import { uncompressSnappy } from '../../base/stores/snappy.ts';
 
 /** The samples of a request that were not stored. */
 export interface Refusal {
@@ -239,7 +239,7 @@ function readerOf(
     throw invalidArgument('format', `the format ${String(format)} is unknown; use a value of WriteFormat`);
   const version = format === REMOTE_WRITE_1 ? 1 : 2;
   const bodies = [body, ...more];
-  const length = bodies.reduce((sum, one) => sum + orInvalid(version, () => snappyHead(one)).length, 0);
+  const length = bodies.reduce((sum, one) => sum + orInvalid(version, () => snappyLength(one)), 0);
   if (length > requestBytesMax) {
     const message = `the decompressed body has ${length} bytes; the maximum is ${sizeText(requestBytesMax)}. Send fewer samples in a request`;
     throw new VedetteError('RESOURCE_EXHAUSTED', message, { field: 'body' });
@@ -260,25 +260,18 @@ function orInvalid<T>(version: 1 | 2, read: () => T): T {
   try {
     return read();
   } catch (error) {
-    throw notRemoteWrite(version, error);
+    throw error instanceof MalformedMessage ? notRemoteWrite(version, error) : error;
   }
 }
 
-/** The memory of an earlier message, because new memory costs more than Snappy itself. Whoever uses it takes it from here first. */
-let spare: ArrayBufferLike | undefined;
-/** Prometheus sends about a quarter of this. */
-const SPARE_BYTES_MAX = 1024 * 1024;
-
 function* readCompressed(body: Uint8Array, version: 1 | 2, batch: SampleBatch): Work<void> {
-  const message = orInvalid(version, () => uncompressSnappy(body, expandSnappy, spare));
-  if (message.buffer === spare) spare = undefined;
+  const message = orInvalid(version, () => uncompressSnappy(body));
   yield message.length / 10;
   try {
     yield* readRemoteWrite(message, version, batch);
   } catch (error) {
     throw error instanceof MalformedMessage ? notRemoteWrite(version, error) : error;
   }
-  if (message.buffer.byteLength <= SPARE_BYTES_MAX) spare = message.buffer;
 }
 
 function* readOtlp(body: Uint8Array, isJson: boolean, batch: SampleBatch): Work<void> {

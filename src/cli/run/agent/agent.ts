@@ -12,6 +12,7 @@ import { createNodeDisk } from '../../../actors/base/stores/disk/node-disk.ts';
 import { hasRecords } from '../../../actors/base/stores/queue/queue-files.ts';
 import { isClockSynchronized } from '../../../actors/transports/host/systemd.ts';
 import { parseHostName } from '../../../core/base/ids.ts';
+import { warnOfBrokenAddon } from '../../common/process/check-addon.ts';
 import { startContainers, withContainers } from './containers.ts';
 import { type Command, isOn, type Values } from '../../common/flags.ts';
 import { httpOptionsOf } from '../../common/http-flags.ts';
@@ -53,6 +54,7 @@ export const agentCommand: Command = {
 };
 
 async function runAgent(values: Values): Promise<number> {
+  warnOfBrokenAddon();
   const hostId = parseHostName(values.text('host-id'), 'host-id');
   const intervalMs = intervalOf(values);
   const allLabels = labelsOf(values);

@@ -2,10 +2,10 @@
 import { basename } from 'node:path';
 import type { LastWordsPorts } from '../../../actors/agent/watch/last-words.ts';
 import { isSystemError, isUnwritable, type Disk } from '../../../actors/base/stores/disk/disk.ts';
-import { crc32c } from '../../../actors/base/stores/native-functions.ts';
 import { dropStaleTails, withTailOf, withTails } from '../../../actors/base/stores/queue/queue-tails.ts';
 import { openQueue } from '../../../actors/base/stores/queue/queue.ts';
 import { createWaitingDisk } from '../../../actors/base/stores/disk/waiting-disk.ts';
+import { crc32c } from '../../../core/base/crc32c.ts';
 import { describeError } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { fail } from '../../common/process/process.ts';

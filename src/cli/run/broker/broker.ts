@@ -16,7 +16,7 @@ import { openNoteFile } from '../../../actors/base/stores/note-file.ts';
 import { type Disk, isSystemError } from '../../../actors/base/stores/disk/disk.ts';
 import { createFreeMemory } from '../../../actors/base/stores/free-memory.ts';
 import type { Identity } from '../../../actors/base/stores/identity.ts';
-import { crc32c, nativeReduce } from '../../../actors/base/stores/native-functions.ts';
+import { nativeReduce } from '../../../actors/base/stores/native-functions.ts';
 import { createNodeDisk } from '../../../actors/base/stores/disk/node-disk.ts';
 import { platform } from '../../../actors/base/stores/platform.ts';
 import { openQueue } from '../../../actors/base/stores/queue/queue.ts';
@@ -28,6 +28,7 @@ import { createGrpcPeers } from '../../../actors/transports/grpc/grpc-peers.ts';
 import { createGrpcSnapshots } from '../../../actors/transports/grpc/grpc-snapshots.ts';
 import { sendPulses } from '../../../actors/transports/grpc/pulses.ts';
 import { watchMainThread } from '../../../actors/transports/notifications/watch-main-thread.ts';
+import { crc32c } from '../../../core/base/crc32c.ts';
 import { reduce } from '../../../core/data/compute/reduce.ts';
 import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
 import type { ClusterId } from '../../../core/base/ids.ts';
@@ -41,6 +42,7 @@ import type { Wire } from '../../../streams/wire.ts';
 import { brokerFlags, settingsOf } from './broker-flags.ts';
 import { startServers } from './broker-servers.ts';
 import { checkFree } from '../../common/process/check-free.ts';
+import { warnOfBrokenAddon } from '../../common/process/check-addon.ts';
 import { warnOfMissingNames } from '../../common/process/check-names.ts';
 import type { Command, Values } from '../../common/flags.ts';
 import { compileOnlyWhileBusy } from '../../common/process/baseline-code.ts';
@@ -68,7 +70,10 @@ export const brokerCommand: Command = {
   name: 'broker',
   summary: SUMMARIES.broker,
   flags: brokerFlags,
-  run: runBroker,
+  run(values) {
+    warnOfBrokenAddon();
+    return runBroker(values);
+  },
 };
 
 async function runBroker(values: Values): Promise<number> {

@@ -3,9 +3,9 @@
 // The memory that a broker counts for series, against the true growth of its heap.
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { compress } from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { compressSnappy } from '../../../../src/actors/base/stores/snappy.ts';
 import { createSampleIntake } from '../../../../src/actors/storage/protocols/sample-intake.ts';
 import { createSchemaCache } from '../../../../src/actors/cluster/shard/schemas.ts';
 import { SeriesStore } from '../../../../src/actors/cluster/shard/series/series-store.ts';
@@ -62,7 +62,7 @@ function openBroker(memoryBytes: number) {
         labels: Object.entries(labelsOf(from + at)).map(([name, value]) => ({ name, value })),
         samples: [{ value: 1, timestamp: NOW }],
       }));
-      const body = compress(prometheus.WriteRequest.encode({ timeseries }).finish());
+      const body = compressSnappy(prometheus.WriteRequest.encode({ timeseries }).finish());
       let stored: number | undefined;
       const request = { format: vedette.v1.WriteFormat.REMOTE_WRITE_1, body };
       void intake.write(request, {}).then((answer) => (stored = answer.stored ?? 0));

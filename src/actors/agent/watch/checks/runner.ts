@@ -7,7 +7,6 @@
 // interval, so the calls begin again by themselves when the answers stop.
 //
 // Without the brokers, the agent goes on with the checks that it has. Their samples wait in a queue of their own, and are no votes.
-import SnappyJS from 'snappyjs';
 import { createCheckSamples } from '../../../../core/features/checks/samples.ts';
 import { describeError } from '../../../../core/base/errors.ts';
 import type { Millis } from '../../../../core/base/ids.ts';
@@ -15,6 +14,7 @@ import { limits } from '../../../../core/base/limits.ts';
 import { vedette } from '../../../../core/data/proto/proto.ts';
 import type { Timer } from '../../../../streams/time/clock.ts';
 import { repeat } from '../../../../streams/time/repeat.ts';
+import { compressSnappy } from '../../../base/stores/snappy.ts';
 import type { CheckRunner } from '../../agent.ts';
 import { type AnyBrokerPorts, createAnyBroker } from '../../link/any-broker.ts';
 import { type Loss, REPORTED_MS } from '../../losses.ts';
@@ -111,7 +111,7 @@ function startSampleQueue(ports: RunnerPorts, signal: AbortSignal) {
 
   const sender = startScrapeSender({ ...ports, signal, answered });
   const bodies: Uint8Array[] = [];
-  const samples = createCheckSamples(hostId, (request) => bodies.push(SnappyJS.compress(request)));
+  const samples = createCheckSamples(hostId, (request) => bodies.push(compressSnappy(request)));
   const report = createProblemLog('recording the results of checks', ports);
   const queued = () => queue.nextSequence - queue.firstSequence;
   let sampledRows = 0;

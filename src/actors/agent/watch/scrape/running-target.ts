@@ -4,7 +4,6 @@
 //   1. The times of the scrapes follow from the target's key and the clock alone. So two agents give a target the same timestamps.
 //   2. A target has one scrape at a time. If that is slower than the interval, the target is asked less often.
 //   3. Only `end` writes markers for all series, and only if this agent owns the target.
-import SnappyJS from 'snappyjs';
 import { describeError } from '../../../../core/base/errors.ts';
 import { hash32 } from '../../../../core/base/hash.ts';
 import type { Millis } from '../../../../core/base/ids.ts';
@@ -17,8 +16,8 @@ import { ServiceDown } from '../../../../core/host/services/scrape-error.ts';
 import type { Work } from '../../../../core/base/work.ts';
 import type { Clock, Timer } from '../../../../streams/time/clock.ts';
 import { createPace, type Pace, runPaced } from '../../../../streams/run-work.ts';
-import { nativeCompressSnappy } from '../../../base/stores/native-functions.ts';
 import { createProblemLog } from '../../../../streams/problem-log.ts';
+import { compressSnappy } from '../../../base/stores/snappy.ts';
 
 export interface ScrapedTarget extends Target, Pick<ScrapeOptions, 'rules' | 'namesError' | 'isBare' | 'canEnd'> {
   /** Gives the pieces of its page. Throws if it does not respond in time. */
@@ -209,7 +208,7 @@ export class RunningTarget {
     const { clock, signal, record } = this.#ports;
     const bodies: Uint8Array[] = [];
     await runPaced(
-      write((request) => bodies.push(nativeCompressSnappy?.(request) ?? SnappyJS.compress(request))),
+      write((request) => bodies.push(compressSnappy(request))),
       createPace(clock, signal),
     );
     signal.throwIfAborted();

@@ -2,10 +2,10 @@
 // is read.
 import { createReadStream } from 'node:fs';
 import { basename } from 'node:path';
+import { crc32c } from '../../../../core/base/crc32c.ts';
 import { describeError, VedetteError } from '../../../../core/base/errors.ts';
 import { parseHistoryFile } from '../../../../core/data/history/files.ts';
 import { limits } from '../../../../core/base/limits.ts';
-import { crc32c } from '../../../base/stores/native-functions.ts';
 
 /** @throws VedetteError DATA_LOSS if the file is missing, unreadable, or does not match the checksum in its name. The field is its path. */
 export async function checkFile(path: string): Promise<void> {
