@@ -156,16 +156,9 @@ function change(status: BehaviorSubject<Status>, changes: Partial<Status>): void
 
 const IDLE: Status = { state: 'idle', transport: 'websocket', problem: null, fallbackReason: '', reconnects: 0 };
 
-const SINCE_0_5: Readonly<Record<string, string>> = {
-  promql: 'watchPromql',
-  alerts: 'watchAlerts',
-  labelled: 'subscribe with labels',
-};
-
-function errorOf({ kind }: Wanted, error: unknown): ApiError {
+function errorOf(error: unknown): ApiError {
   const { code, message, field, reason } = error as Json<'Failure'>['error'];
-  if (field !== 'kind') return new ApiError(code, message, field, reason);
-  return new ApiError('UNIMPLEMENTED', `${SINCE_0_5[kind]} needs vedette 0.5.0 or later; upgrade the dashboard`);
+  return new ApiError(code, message, field, reason);
 }
 
 const streamsOf = (
@@ -174,9 +167,8 @@ const streamsOf = (
 ): Pick<Subscriptions, 'subscribe' | (keyof Subscriptions & `watch${string}`)> => ({
   subscribe(options = {}) {
     const { cursor, catchUpMs = Number.POSITIVE_INFINITY, delivery = 'every', warnings = true, ...request } = options;
-    const kind = Object.keys(request.labels ?? {}).length > 0 ? 'labelled' : 'rows';
     const updates = observe<Update>(
-      { ...request, kind, delivery },
+      { ...request, kind: 'rows', delivery },
       cursor,
       Math.max(catchUpMs, request.backfillMs ?? 0),
     );
@@ -259,10 +251,10 @@ export function createSubscriptions(queries: Queries, ports: Pick<LinkPorts, 'tr
     if (subscription === undefined) return;
     const { request } = subscription;
     if (op === request.kind) emitResult(subscription, fields);
-    else if (op === 'problem') request.onProblem?.(errorOf(request, fields['error']));
+    else if (op === 'problem') request.onProblem?.(errorOf(fields['error']));
     else if (op === 'data') deliver(subscription, decodeJson(fields as unknown as JsonData));
     else if (op === 'gap') reportGap(subscription, fields as unknown as Gap);
-    else if (op === 'error') refuse(subscription, errorOf(request, fields['error']));
+    else if (op === 'error') refuse(subscription, errorOf(fields['error']));
     else if (op === 'subscribed' && typeof fields['cursor'] === 'string')
       deliver(subscription, { rows: [], events: [], cursor: fields['cursor'], rowsLeftOut: 0 });
   }

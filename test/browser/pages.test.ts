@@ -725,19 +725,18 @@ test('the page Targets shows what an agent scrapes and drops, and the other sour
   await down.waitFor({ state: 'detached' });
   await page.getByRole('button', { name: 'Dropped' }).click();
   await page.locator('[data-health="dropped"]').getByText('old.test:1').waitFor();
-  await page.goto(`${url}/?kind=target&q=job=shop`);
+  await page.goto(`${url}/hosts?kind=target&q=job=shop`);
   await page.locator(`[data-target="127.0.0.1:${closed}"]`).waitFor();
   assert.is(await page.locator('.entry-tabs [aria-current]').innerText(), 'Targets');
   agent.kill('SIGKILL');
 });
 
-test('an address of the hosts from release 0.3.0 leads to them, and the keyboard reaches the content at once', async ({
+test('the keyboard reaches the content at once', async ({
   page,
   url,
 }) => {
-  await page.goto(`${url}/?q=web-2&as=table`);
+  await page.goto(`${url}/hosts?q=web-2&as=table`);
   await page.locator('.fleet [data-host="web-2"]').waitFor();
-  assert.is(await page.evaluate(() => location.href), `${url}/hosts?q=web-2&as=table`);
   const isInContent = () => page.evaluate(() => document.activeElement?.closest('main') !== null);
   for (const key of ['Tab', 'Enter', 'Tab']) await page.keyboard.press(key);
   assert.ok(await isInContent(), 'after the skip link');

@@ -277,8 +277,8 @@ test('each service has the charts whose series exist, and these are not shown ag
   assert.equal(await page.locator('.other-metrics figure h2').allTextContents(), ['pg_settings_work_mem_bytes']);
 });
 
-test('an old anchor opens its service, and the bell of a chart offers its query', async () => {
-  await page.goto(`${cluster.url}/hosts/db-1#service-redis`);
+test('an address opens its service, and the bell of a chart offers its query', async () => {
+  await page.goto(`${cluster.url}/hosts/db-1?tab=services&service=redis`);
   await page.getByRole('button', { name: 'Alert me about Memory' }).click();
   assert.is(await page.getByLabel('PromQL').inputValue(), 'redis_memory_used_bytes{instance="db-1"}');
   await page.keyboard.press('Escape');

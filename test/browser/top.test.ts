@@ -210,7 +210,7 @@ test('Hosts, the heat map and Top show a moment of the past, and nothing of the 
     const { rows } = (await cluster.json(counted)) as { rows: { samples: number }[] };
     return rows.filter(({ samples }) => samples === 40).length === 2;
   });
-  await page.goto(`${cluster.url}/?at=${THEN}`);
+  await page.goto(`${cluster.url}/hosts?at=${THEN}`);
   await page.locator('[data-host="nas-1:9100"][data-state="reporting"]', { hasText: /25.*40 %.*2\.0 KiB/ }).waitFor();
   await page.locator('[data-host="nas-2:9100"]', { hasText: 'no values for 1 min' }).waitFor();
   assert.is(await page.locator('[data-host]').count(), 2, 'the other hosts did not exist yet');
@@ -238,7 +238,7 @@ test('selected hosts, and those of a search, are compared with a line each', asy
   await legend.filter({ hasText: /^web-1[\d.]+ %web-3[\d.]+ %$/ }).waitFor();
   assert.is(await query(page, 'hosts'), 'web-1,web-3');
 
-  await page.goto(`${cluster.url}/?at=${THEN}&q=role%3Dnas`);
+  await page.goto(`${cluster.url}/hosts?at=${THEN}&q=role%3Dnas`);
   await page.getByRole('link', { name: 'Compare 2 hosts' }).click();
   await legend.filter({ hasText: /^nas-1:910025 %nas-2:9100–$/ }).waitFor();
 });
@@ -250,7 +250,7 @@ test('the heat map opens any metric in Explore, and there the fullest disk is a 
   cluster,
 }) => {
   const open = async (parameters: string) => {
-    await page.goto(`${cluster.url}/?as=heat&${parameters}`);
+    await page.goto(`${cluster.url}/hosts?as=heat&${parameters}`);
     await page.getByText('5 s per column').waitFor();
     await page.getByRole('link', { name: /^Open in Explore/ }).click();
   };
@@ -267,7 +267,7 @@ test('the heat map and a search by labels say when a shard is missing', async ({
   await addTo(/\/api\/v1\/aggregate\?/, { complete: false, incompleteReason: reason });
   await addTo(/\/api\/v1\/series\?/, { warnings: [reason] });
   try {
-    await page.goto(`${cluster.url}/?as=heat`);
+    await page.goto(`${cluster.url}/hosts?as=heat`);
     await page.getByText(`Incomplete: ${reason}`).waitFor();
     for (const path of ['/', '/compare']) {
       await page.goto(`${cluster.url}${path}?q=role%3Dnas`);

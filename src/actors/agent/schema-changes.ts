@@ -43,17 +43,12 @@ export function decodeSchema({ baseId, bytes }: StoredSchema, base: readonly Ser
 }
 
 /** The bytes to append to a file. */
-export const encodeAppended = ({ id, bytes }: StoredSchema): Uint8Array =>
-  QueueSchemas.encode({ nextId: id + 1, changes: [{ change: bytes, checksum: crc32c(bytes) }] }).finish();
+export const encodeAppended = ({ bytes }: StoredSchema): Uint8Array =>
+  QueueSchemas.encode({ changes: [{ change: bytes, checksum: crc32c(bytes) }] }).finish();
 
 /** The parts of a whole file. */
 export function encodeFile(schemas: Iterable<StoredSchema>, nextId: number): Uint8Array[] {
-  const parts = Array.from(schemas, (schema) => {
-    if (schema.baseId !== 0) return encodeAppended(schema);
-    const series = decodeSchema(schema, []).map(seriesToProto);
-    return QueueSchemas.encode({ schemas: [{ schemaId: schema.id, series }] }).finish();
-  });
-  return [QueueSchemas.encode({ version: FORMAT, nextId }).finish(), ...parts];
+  return [QueueSchemas.encode({ version: FORMAT, nextId }).finish(), ...Array.from(schemas, encodeAppended)];
 }
 
 export interface SchemaFile {
@@ -71,7 +66,7 @@ export function decodeFile(bytes: Uint8Array, path: string): SchemaFile {
     for (const part of fieldsOf(bytes)) {
       const field = QueueSchemas.decode(part);
       version ||= field.version;
-      // The later ones are for release 0.1.0, and have no checksum.
+      // Earlier releases repeated this field without a checksum, and wrote whole schemas into `schemas`.
       nextId ||= field.nextId;
       for (const { schemaId, series } of field.schemas)
         schemas.push(stored({ schemaId: schemaId ?? 0, added: series ?? [], runs: [0, series?.length ?? 0] }));

@@ -16,7 +16,6 @@ export function createBatchSteps(pool: BrokerPool, fetchJson: FetchJson, clock: 
     const path = `/api/v1/batch-steps?host=${encodeURIComponent(host)}`;
     const answer = httpAddress === '' ? null : await fetchJson(httpAddress, path).catch(() => null);
     if (answer === null) return unknown('does not answer');
-    if (answer.status === 404) return unknown('is older than 0.5.0, and notes no times');
     const body = answer.body as Partial<Json<'BatchSteps'> & Json<'Failure'>> | null;
     return body?.processes?.[0] ?? unknown(`refuses: ${body?.error?.message ?? `HTTP ${answer.status}`}`);
   }

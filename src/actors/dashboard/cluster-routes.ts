@@ -36,11 +36,9 @@ export type FetchJson = (
 ) => Promise<{ readonly status: number; readonly body: unknown }>;
 
 const FORBIDDEN = 403;
-const NOT_FOUND = 404;
 
 /** True if another broker may accept the request that one has answered with this status. */
-export const isRefusal = (key: RouteKey, status: number): boolean =>
-  status === FORBIDDEN || (status === NOT_FOUND && entryOf(key).isNew === true);
+export const isRefusal = (status: number): boolean => status === FORBIDDEN;
 
 /**
  * Returns the first response that is not a refusal (403), or else a refusal: a remote broker may refuse a change that one on this host
@@ -66,7 +64,7 @@ export function createAskBrokers(pool: BrokerPool, clock: Clock, fetchJson: Fetc
       });
       // The pool notices a cut only after some seconds. Meanwhile, that broker must not tell the pages that the quorum is lost.
       const mayBeCutOff = lacksLeader(key, answer) && hasMajorityBesides(grpcAddress);
-      if (!isRefusal(key, answer.status) && !mayBeCutOff) return answer;
+      if (!isRefusal(answer.status) && !mayBeCutOff) return answer;
       if (answer.status === FORBIDDEN || refusal?.status !== FORBIDDEN) refusal = answer;
       throw new VedetteError('PERMISSION_DENIED', 'refused');
     }

@@ -127,7 +127,7 @@ export async function findBrokers(values: Values, credentials = adminCredentials
       change: method === 'GET' ? undefined : { method, body: sent },
       waitMs: entryOf(key).waitMs,
       // Without tokens, a broker accepts changes only from its own host, so try the next one after a 403.
-      isRefusal: (answered) => isRefusal(key, answered),
+      isRefusal,
       howToCheck: entryOf(key).ifOutcomeUnknown,
     });
     if (status >= 400) throw errorIn(body);

@@ -371,7 +371,6 @@ test('a dashboard that its broker takes for an admin gives a guest no lines', as
   assert.match(await answer(localCaller, 'logLines=true'), 'a secret');
   assert.match(await answer(guest, 'logLines=true'), 'only admins');
   assert.match(await answer(guest, 'logLines=1'), 'must be true or false');
-  // A dashboard of release 0.2.0 always asks without parameters.
   for (const query of ['', 'logLines=false&logLines=true']) assert.not.match(await answer(guest, query), 'a secret');
 });
 

@@ -46,12 +46,10 @@ test('a host with an alert is still read when its value is normal, so a short re
   assert.is(state(), 'recovering');
 });
 
-test('a list that is kept up by its changes equals a new one, also with an older broker and a missing shard', async () => {
+test('a list that is kept up by its changes equals a new one, also with a missing shard', async () => {
   const { service } = world.broker(first);
   let fetched = 0;
-  let isOlder = false;
   const listHosts: typeof service.listHosts = async (request, context) => {
-    if (isOlder) Object.assign(request, { wantsDigests: false, wantsMarks: false });
     const answer = await service.listHosts(request, context);
     fetched += answer.hosts?.length ?? 0;
     return answer;
@@ -72,7 +70,6 @@ test('a list that is kept up by its changes equals a new one, also with an older
   agent.stop();
   await world.advance(30_000);
   assert.equal(await compare(), { fetched: 1, complete: true, state: 'offline' });
-  for (isOlder of [true, false]) assert.ok((await compare()).fetched > 120);
   world.crash(last);
   assert.is((await compare()).complete, false);
 });

@@ -85,7 +85,7 @@ test('an agent at another broker forgets a service with its dismissal, or the us
   startHost(cluster, 'db-1', { forget: (name, port) => (name === 'redis' && port === 6379 ? 'forgotten' : 'unknown') });
   startHost(cluster, 'runs', { forget: () => 'running' });
   startHost(cluster, 'full', { forget: () => assert.unreachable('the disk is read-only') as never });
-  startHost(cluster, 'old');
+  startHost(cluster, 'bare');
   const gone = startHost(cluster, 'gone');
   await cluster.advance(10_000);
   gone.stop();
@@ -94,7 +94,7 @@ test('an agent at another broker forgets a service with its dismissal, or the us
   assert.is(await forget('db-1'), 'forgot the service redis:6379 on db-1');
   assert.match(await forget('runs'), /redis on runs is not forgotten: it still runs.*--service redis:6379=off/);
   assert.match(await forget('full'), 'the disk is read-only');
-  assert.match(await forget('old'), 'its agent is of an older release');
+  assert.match(await forget('bare'), 'its agent watches no services');
   assert.match(await forget('gone'), 'its agent is not connected');
   assert.match(await forget('typo'), 'there is no redis:6379 on typo');
   assert.equal(await dismissedHosts(cluster), ['runs']);

@@ -27,7 +27,7 @@ async function setUp(options: Partial<WorldOptions> = {}) {
   await world.until('all brokers are ready', allReady(world));
   const connections = new Subject<BrowserConnection>();
   /** The brokers that lack the route, and the one that gets all subscriptions. */
-  const setting = { old: [] as string[], streamsAt: '' };
+  const setting = { streamsAt: '' };
   const { routes } = createDashboard({
     say: () => {},
     warn: () => {},
@@ -37,7 +37,7 @@ async function setUp(options: Partial<WorldOptions> = {}) {
       subscribe: (request) => world.client(setting.streamsAt || address).subscribe(request),
     }),
     fetchJson: (address, path) =>
-      world.fetchJson(address, setting.old.some((id) => address.includes(id)) ? '/none' : path),
+      world.fetchJson(address, path),
     connections,
     processFigures: () => NO_FIGURES,
     askSupervisor: null,
@@ -138,8 +138,8 @@ test('a batch goes from the agent to the page, and a second page does not add to
     assert.ok(arrows.includes(arrow), arrow);
 });
 
-test('a dead follower and old brokers get reasons and no times, and a Redis that is not used is left out', async () => {
-  const { world, follow, follower, setting } = await setUp({ redis: false });
+test('a dead follower gets a reason and no times, and a Redis that is not used is left out', async () => {
+  const { world, follow, follower } = await setUp({ redis: false });
   world.crash(follower);
   await world.advance(2_000);
   const withoutRedis = await follow();
@@ -148,14 +148,6 @@ test('a dead follower and old brokers get reasons and no times, and a Redis that
     `${follower} has it on disk: ${follower} does not answer`,
     `${follower} applies it: ${follower} does not answer`,
   ]);
-
-  setting.old = [...world.ids];
-  const sequence = await follow();
-  assert.deepEqual(
-    linesWith(sequence, '').map(({ lane }) => lane),
-    ['Agent', 'Dashboard', 'Browser'],
-  );
-  for (const line of unseen(sequence)) assert.match(line, /is older than 0.5.0/);
 });
 
 test('a leader that is cut off has another entry at the same index, whose steps are left out', async () => {

@@ -703,15 +703,6 @@ test('alerts are read without a token or log lines, and sent when they change or
   assert.equal([...requests], ['{"path":"/api/v1/alerts"}']);
 });
 
-test('a subscription with labels fails if an old broker ignores them', () => {
-  const { browser, last } = dashboard();
-  const { say, messages } = browser();
-  say({ op: 'subscribe', id: 's', labels: { region: 'eu' } });
-  last().inbox.next(rows('c1'));
-  assert.match(JSON.stringify(messages[0]), /UNIMPLEMENTED.*upgrade the broker b/);
-  assert.ok(last().closed);
-});
-
 test('a live query continues while no broker responds, and ends when it is refused', async () => {
   let error = unavailable('no quorum');
   const { browser, clock, asked } = dashboard({ aggregate: () => Promise.reject(error) });

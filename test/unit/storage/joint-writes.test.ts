@@ -30,7 +30,7 @@ function scrapeOf(host: string, at: number): Uint8Array {
 }
 
 /** @param allowed the hosts of the agent's token. */
-function startAgent({ isOldBroker = false, allowed = ['*'] } = {}) {
+function startAgent({ allowed = ['*'] } = {}) {
   const clock = createVirtualClock();
   const random = createRandom('joint');
   const seen = { calls: 0, stored: new Set<string>(), problems: {} as Record<string, string> };
@@ -49,7 +49,7 @@ function startAgent({ isOldBroker = false, allowed = ['*'] } = {}) {
   });
   async function write(request: vedette.v1.IWriteRequest) {
     seen.calls++;
-    const answer = await intake.write(isOldBroker ? { ...request, moreBodies: [] } : request, { hosts: allowed });
+    const answer = await intake.write(request, { hosts: allowed });
     return vedette.v1.WriteResponse.create(answer);
   }
   const disk = createMemoryDisk(clock);
@@ -87,12 +87,6 @@ function startAgent({ isOldBroker = false, allowed = ['*'] } = {}) {
 
 test('three targets are stored with one call', async () => {
   assert.equal(await startAgent()(), { calls: 1, stored: HOSTS, problems: {} });
-});
-
-test('a broker of release 0.5.0 reads only the first body, so each is sent by itself', async () => {
-  const scrapeAll = startAgent({ isOldBroker: true });
-  assert.equal(await scrapeAll(), { calls: 4, stored: HOSTS, problems: {} });
-  assert.equal(await scrapeAll(), { calls: 3, stored: HOSTS, problems: {} });
 });
 
 test('a target that the token does not allow costs only itself', async () => {

@@ -11,13 +11,6 @@ const withoutBase = (to: string) => (to.startsWith(`${basePath}/`) ? to.slice(ba
 /** People type `/hosts/` for `/hosts`. */
 const pathNow = () => (location.pathname === basePath ? '/' : withoutBase(location.pathname).replace(/(.)\/$/, '$1'));
 
-/** Up to release 0.3.0, the hosts were at `/`. Only they had a query there, so such an address still leads to them. */
-function followOldAddress(): void {
-  if (pathNow() === '/' && location.search !== '')
-    history.replaceState(null, '', `${basePath}/hosts${location.search}`);
-}
-
-followOldAddress();
 const [path, setPath] = createSignal(pathNow());
 const [search, setSearch] = createSignal(location.search);
 
@@ -28,7 +21,6 @@ export const link = (to: string): string => (isPath(to) ? basePath + to : to);
 
 /** A new page must not see the query of the one before it. */
 function read(): void {
-  followOldAddress();
   batch(() => {
     setPath(pathNow());
     setSearch(location.search);

@@ -3,7 +3,7 @@ import { createMemo, createRoot } from 'solid-js';
 import { createStore, reconcile } from 'solid-js/store';
 import { groupBy } from '../../../src/core/base/collections.ts';
 import { rankOf } from '../../../src/core/base/severity.ts';
-import { ApiError, client, type Json, request } from '../parts/api.ts';
+import { client, type Json } from '../parts/api.ts';
 import { createLoader } from '../parts/loader.ts';
 import { fetchAlerts } from './long-lists.ts';
 
@@ -57,13 +57,6 @@ export function reloadAlerts(): Promise<void> {
   reloadedMs = Date.now();
   return alertsLoader.load();
 }
-
-/** Brokers before 0.6.0 lack the route, and have accepted nothing. */
-export const askAccepted = (): Promise<Json<'AcceptanceList'>> =>
-  request('GET /api/v1/alerts/accepted').catch((error: unknown) => {
-    if (error instanceof ApiError && error.code === 'NOT_FOUND') return { accepted: [], complete: true };
-    throw error;
-  });
 
 const onProblem = () => void (streamedMs = 0);
 

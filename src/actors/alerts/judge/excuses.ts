@@ -62,8 +62,7 @@ export function createExcuses({ trouble, leaderlessShards, rules, clock }: Alert
       const { isLagging, overloadedAt } = trouble();
       return isWithinLimit(rule.name, isLagging, at) || at - overloadedAt < rule.afterOverloadMs;
     }
-    // Agents of version 0.1.0 do not help to tell the error of their clocks from waiting (ingest/report-session.ts).
-    return (rule.metric === 'vedette.host.clock_skew' || needsAllRows(rule)) && mayLackRows(rule, isPartial);
+    return needsAllRows(rule) && mayLackRows(rule, isPartial);
   }
 
   return {

@@ -44,9 +44,9 @@ function slownessOf({ state, agents, awaited }: Verdict): string | null {
 /** A slow check has one part. Stored acceptances depend on its id. */
 export const slowPart = (seconds: number): Part => ({ part: 'duration', what: 'slow', level: seconds });
 
-/** The level is the median of the agents that find it slow. Those before 0.6.0 report only their last run. */
+/** The level is the median of the agents that find it slow. */
 function partsOf({ agents }: Verdict): Part[] {
-  const times = agents.flatMap(({ slow, slowMs, durationMs }) => (slow ? (slowMs ?? durationMs ?? 0) : []));
+  const times = agents.flatMap(({ slow, slowMs }) => (slow ? (slowMs ?? []) : []));
   const medianMs = times.sort((a, b) => a - b)[Math.floor((times.length - 1) / 2)];
   return medianMs === undefined ? [] : [slowPart(medianMs / 1000)];
 }

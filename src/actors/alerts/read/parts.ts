@@ -25,7 +25,7 @@ export interface PartsPorts extends Pick<AlertContext, 'pool' | 'clock'> {
 }
 
 /**
- * Returns the parts of each subject whose problem the samples show, and none for an older agent. One query reads both, because
+ * Returns the parts of each subject whose problem the samples show. One query reads both, because
  * a problem may begin or end between two.
  * @param fn reduces the samples of a series. @throws VedetteError
  */

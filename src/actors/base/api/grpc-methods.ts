@@ -36,15 +36,11 @@ const DATA_CALLS = {
 
 /** Any broker answers these, with the state of the control group. broker/control-clients.ts names their handlers. */
 export const CONTROL_CALLS = {
-  /** Since release 0.3.0. */
   sendLogLines: method('LogLineService/SendLogLines', v1.HostExcerpts, v1.SendLogLinesResponse, 'agent'),
-  /** Since release 0.4.0. */
   sendHostChange: method('HostChangeService/SendHostChange', v1.SentHostChange, v1.SendHostChangeResponse, 'agent'),
   findLogAgents: method('LogSearchService/FindLogAgents', v1.FindLogAgentsRequest, v1.FindLogAgentsResponse, 'broker'),
   askLogAgent: method('LogSearchService/AskLogAgent', v1.AskLogAgentRequest, v1.LogAnswer, 'broker'),
-  /** Since release 0.5.0. */
   forgetService: method('LogSearchService/ForgetService', v1.ForgetServiceRequest, v1.ForgetAnswer, 'broker'),
-  /** Since release 0.6.0. */
   announceChange: method('HostChangeService/AnnounceChange', v1.AnnouncedChange, v1.SendHostChangeResponse, 'agent'),
 };
 
@@ -54,7 +50,6 @@ export const LEADER_CALLS = {
     deadlineMs: limits.checks.syncTimeoutMs,
   }),
   readVotes: method('CheckService/ReadVotes', v1.VotesRequest, v1.VotesResponse, 'broker'),
-  /** Since release 0.3.0. */
   syncTargets: method('TargetService/SyncTargets', v1.SyncTargetsRequest, v1.SyncTargetsResponse, 'targets', {
     deadlineMs: limits.targets.syncTimeoutMs,
   }),

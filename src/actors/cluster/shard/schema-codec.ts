@@ -38,7 +38,7 @@ export function definitionsIn({ series }: vedette.v1.ISchemaSeries): SeriesDefin
 
 export const schemaToProto = ({ series }: Schema): vedette.v1.ISchemaSeries => ({ series: series.map(encodeOne) });
 
-/** With the hash, a broker that has the schema in its cache need not decode the series. Older releases ignore it. */
+/** With the hash, a broker that has the schema in its cache need not decode the series. */
 export const namedSchemaToProto = (schema: Schema): vedette.v1.ISchemaSeries => ({
   ...schemaToProto(schema),
   hash: Buffer.from(schema.hash, 'latin1'),

@@ -15,7 +15,6 @@ import type { Random } from '../../../streams/random.ts';
 import type { Source } from '../../../streams/sink.ts';
 import type { MonitorClient } from '../../base/api/monitor-client.ts';
 import type { PoolCallOptions } from '../../base/api/query-client.ts';
-import { checkLabelsApplied } from '../../query/subscriptions/request.ts';
 import { type BrokerBalancer, createBrokerBalancer } from './broker-balancer.ts';
 import { firstAnswer, isTimeout } from './first-answer.ts';
 import { sleep } from '../../../streams/time/sleep.ts';
@@ -99,7 +98,6 @@ function openStream(
       error: (error: unknown) => isRetryable(error) && balancer.failed(address),
     }),
     takeUntil(cutOffs.pipe(filter((one) => one === address))),
-    tap((response) => checkLabelsApplied(request, response, address)),
   );
   return {
     inbox,

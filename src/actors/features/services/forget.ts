@@ -1,5 +1,5 @@
 // Makes an agent forget a service. The request takes the way of a search in logs: to the broker that has the session, and over that.
-import { hasCode, VedetteError } from '../../../core/base/errors.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { plainText } from '../../../core/host/log-lines/lines.ts';
 import type { ServiceId } from '../../../core/host/services/coverage.ts';
@@ -18,8 +18,7 @@ export const forgetHandler =
   async ({ hostId, question }) => {
     const agent = agents().findLast((one) => one.hostId === hostId);
     if (agent === undefined) return { refusal: OFFLINE };
-    const old = `its agent is of an older release. Upgrade it, or delete services/${question?.name}-${question?.port} in its data directory`;
-    return agent.forget?.(question ?? {}) ?? { refusal: old };
+    return agent.forget?.(question ?? {}) ?? { refusal: 'its agent watches no services' };
   };
 
 /** Resolves to the reason why it is not forgotten, or to ''. */
@@ -28,12 +27,7 @@ async function askAgent(ports: LogSearchPorts, { host, name, port }: ServiceId):
   const client = sessions.get(host)?.client;
   if (client === undefined) return doubts.length > 0 ? `its agent may report to ${doubts.join(', or to ')}` : OFFLINE;
   const deadlineMs = answerMs + findMs + ports.directory.slackMs();
-  try {
-    return plainText((await client.forgetService({ hostId: host, question: { name, port } }, { deadlineMs })).refusal);
-  } catch (error) {
-    if (!hasCode(error, 'UNIMPLEMENTED')) throw error;
-    return 'its agent reports to a broker of an older release. Upgrade the brokers';
-  }
+  return plainText((await client.forgetService({ hostId: host, question: { name, port } }, { deadlineMs })).refusal);
 }
 
 export async function forgetService(ports: LogSearchPorts, service: ServiceId): Promise<void> {

@@ -14,8 +14,8 @@ export interface RunsByKind {
 type Kind = 'alert' | 'recording';
 
 interface AllErrors extends Record<Kind, ReturnType<typeof failingRules>> {
-  /** The idle alert rules. A leader of release 0.4.0 leaves this out. */
-  readonly idle?: readonly string[];
+  /** The idle alert rules. */
+  readonly idle: readonly string[];
 }
 
 export const ownRuleErrors = ({ alerts, recordingRules }: RunsByKind): AllErrors => ({

@@ -84,8 +84,6 @@ export function createFetchHosts(pool: QueryPool): (hostIds: string[]) => Promis
   async function fetchChanges(consistency: vedette.v1.Consistency): Promise<HostList> {
     const answer = await ask({ limit: 1, consistency, wantsDigests: true });
     if (!answer.complete && consistency === LINEARIZABLE) return lacking(answer);
-    // An older broker has answered for some shard, whose hosts are in no digest.
-    if (answer.hosts.length > 0 || answer.nextPageToken !== '') return fetchPages([], consistency);
     const { kept, changed } = compareDigests(known, answer.digests);
     for (let from = 0; from < changed.length; from += PAGE_HOSTS) {
       const ids = new Set(changed.slice(from, from + PAGE_HOSTS));

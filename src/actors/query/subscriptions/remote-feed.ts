@@ -13,7 +13,6 @@ import { seriesFromProto } from '../../../core/data/model/series-codec.ts';
 import type { SchemaCache } from '../../cluster/shard/schemas.ts';
 import type { MonitorClient } from '../../base/api/monitor-client.ts';
 import type { Feed, FeedItem, Piece, Positions } from './feed.ts';
-import { checkLabelsApplied } from './request.ts';
 import { bytesOf } from './selection.ts';
 
 export interface RemoteFeedPorts {
@@ -132,7 +131,6 @@ export class RemoteFeed implements Feed {
   #receive(response: vedette.v1.SubscribeResponse): void {
     if (this.#closed) return;
     try {
-      checkLabelsApplied(this.#ports.request, response, this.broker);
       this.#keep(response);
     } catch (error) {
       this.#break(error);

@@ -1,6 +1,6 @@
 // Checks the request of a subscriber.
 import { type Cursor, decodeCursor, NOT_BEGUN } from '../../../core/data/cluster/cursor.ts';
-import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
 import type { ClusterId, Millis, ShardId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { vedette } from '../../../core/data/proto/proto.ts';
@@ -62,19 +62,6 @@ export function checkSubscribeRequest(
     shards,
     until: last !== null && isReachable(last, cursor, shards) ? last : null,
   };
-}
-
-/** @throws VedetteError UNIMPLEMENTED if the broker has ignored the labels, and would send the rows of all hosts. */
-export function checkLabelsApplied(
-  request: vedette.v1.ISubscribeRequest,
-  response: vedette.v1.SubscribeResponse,
-  broker: string,
-): void {
-  if (response.labelsApplied || Object.keys(request.labelFilters ?? {}).length === 0) return;
-  throw new VedetteError(
-    'UNIMPLEMENTED',
-    `a subscription with labels needs 0.5.0 or later; upgrade the broker ${broker}`,
-  );
 }
 
 /** False if the end is before the start in some shard, or has no position there. Then the subscription cannot end exactly there. */

@@ -11,10 +11,7 @@ import type { Clock } from '../../../streams/time/clock.ts';
 import { askOverChannel } from '../../base/inspector/machine-channel.ts';
 import type { AskMachines, MachineQuestion } from '../../base/inspector/machine-questions.ts';
 
-/**
- * After this many timeouts in a row, the agent is not asked again, unless a late answer arrives. Old versions of the agent ignore these
- * questions.
- */
+/** After this many timeouts in a row, the agent is not asked again, unless a late answer arrives. */
 const UNANSWERED_MAX = 3;
 
 /** Rejects with UNAVAILABLE if the agent does not answer. The answer is as the agent has sent it. */
@@ -29,7 +26,7 @@ export interface LogAgent {
   /** True if its heartbeat is late. */
   readonly isOverdue: boolean;
   readonly ask: AskLogs;
-  /** Missing if the agent is of an older release. */
+  /** Missing if the agent watches no services. */
   readonly forget?: AskToForget;
 }
 

@@ -3,7 +3,7 @@ import type { Body } from '../../../actors/base/api/table/json.ts';
 import { checkName } from '../../../core/base/check-name.ts';
 import { mapValues } from '../../../core/base/collections.ts';
 import { parseCheck } from '../../../core/features/checks/check.ts';
-import { completeUrl, nameFor, titleFor, withSuggestedTitle } from '../../../core/features/checks/guess.ts';
+import { completeUrl, nameFor, titleFor } from '../../../core/features/checks/guess.ts';
 import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
 import { labelsFrom } from '../../../core/data/model/names.ts';
 import { print, printAnswer } from '../../common/print/output.ts';
@@ -123,9 +123,7 @@ export async function add(values: Values, words: readonly string[]): Promise<num
   const name = given ?? nameFor(url ?? '', taken);
   const body = { ...written, version: 0 } as Body<'PUT /api/v1/checks/{name}'>;
   const title = (given ?? values.optional('title')) === undefined ? titleFor(url ?? '', name) : '';
-  const check = await withSuggestedTitle(title, (fields) =>
-    ask('PUT /api/v1/checks/{name}', { params: { name }, body: { ...body, ...fields } }),
-  );
+  const check = await ask('PUT /api/v1/checks/{name}', { params: { name }, body: { ...body, ...(title && { title }) } });
   const what = isJob ? `a scheduled job, ${dueText(check)}` : `${check.url}, every ${check.every}`;
   printAnswer(values, check, `${printable(`${name} is stored: ${what}`)}\n`);
   hintWarnings(check.warnings ?? []);

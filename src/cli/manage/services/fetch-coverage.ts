@@ -1,5 +1,5 @@
 // Asks the brokers for all that `coverageOf` needs.
-import { describeError, hasCode } from '../../../core/base/errors.ts';
+import { describeError } from '../../../core/base/errors.ts';
 import { type Covered, coverageOf } from '../../../core/host/services/coverage.ts';
 import type { AskBrokers } from '../../common/ask-brokers.ts';
 
@@ -13,11 +13,7 @@ export interface Coverage {
 export async function fetchCoverage(ask: AskBrokers): Promise<Coverage> {
   const { hosts, reason } = await ask('GET /api/v1/hosts');
   const { alerts, complete } = await ask('GET /api/v1/alerts');
-  const { dismissals, incompleteReason } = await ask('GET /api/v1/services/dismissals').catch((error: unknown) => {
-    // Brokers of 0.4.0 lack the route, and have no dismissals.
-    const isOld = hasCode(error, 'NOT_FOUND');
-    return { dismissals: [], incompleteReason: isOld ? '' : describeError(error) };
-  });
+  const { dismissals, incompleteReason } = await ask('GET /api/v1/services/dismissals').catch((error: unknown) => ({ dismissals: [], incompleteReason: describeError(error) }));
   return {
     services: coverageOf(hosts, dismissals, alerts),
     hostIds: hosts.map(({ hostId }) => hostId),

@@ -1,7 +1,7 @@
 // Lets the shards leave the hosts that are well out of the result for an alert rule.
 //
 // Invariants
-//   1. A screen only permits. An older broker, or one that reads files, returns all hosts.
+//   1. A screen only permits. A broker that reads files returns all hosts.
 //   2. A host is left out only by its whole value, never by a part of it.
 //   3. A host in `kept` is missing only if it would be without the screen. Nothing follows from the absence of another one.
 import { valueOf } from './cells.ts';

@@ -169,7 +169,7 @@ function definitionOf(check: Check) {
   };
 }
 
-/** What the agents of a check get. `retries` has a field of its own, so an agent of release 0.3.0 still runs the check, with one try. */
+/** What the agents of a check get. */
 export const assignmentOf = (check: ServiceCheck): { definition: string; retries: number } => ({
   definition: JSON.stringify(definitionOf({ ...check, retries: retriesDefault })),
   retries: check.retries,

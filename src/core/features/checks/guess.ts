@@ -46,18 +46,6 @@ export function titleFor(url: string, name: string): string {
   return host === '' || title === name ? '' : title;
 }
 
-/** Saves a new check with a suggested title, or without it if the brokers refuse it: they may be too old for titles. */
-export async function withSuggestedTitle<Saved>(
-  title: string,
-  save: (fields: { title?: string }) => Promise<Saved>,
-): Promise<Saved> {
-  if (title === '') return save({});
-  return save({ title }).catch((error: unknown) => {
-    if ((error as { field?: string }).field === 'title') return save({});
-    throw error;
-  });
-}
-
 /** A free name such as `example.com` or `db-5432`. It has nothing of a path or a login, which may be secret. */
 export function nameFor(url: string, taken: readonly string[]): string {
   const { scheme, host, port } = partsOf(url);

@@ -1,5 +1,5 @@
 // What a dashboard consists of. Our own files and those of Grafana both become this, and one renderer draws it (docs/dashboards.md).
-// Every optional field is left out when it has its default, so an older broker can read a dashboard that uses none of the newer ones.
+// Every optional field is left out when it has its default.
 
 export interface Dashboard {
   /** By default, the name. */

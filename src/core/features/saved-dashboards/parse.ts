@@ -1,5 +1,4 @@
 // Reads the fields of a dashboard (model.ts), as people write them and as they are stored. It parses no query and no regular expression.
-// The fields of 0.2.0 keep their order, so a dashboard that has no others is stored with the same text.
 import { listOf, spanOf } from '../../base/fields.ts';
 import { isObject } from '../../base/is-object.ts';
 import { limits } from '../../base/limits.ts';

@@ -1,5 +1,5 @@
 // A failed scrape of a found service sets `up` to 0, and often the service's own metric, too. Then its error names the service.
-// Brokers of 0.5.0 go by this text when they leave the outage to that one's rule, so it must not change.
+// Brokers go by this text when they leave the outage to that one's rule, so it must not change.
 import { describeError } from '../../base/errors.ts';
 
 export class ServiceDown extends Error {

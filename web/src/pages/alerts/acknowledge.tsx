@@ -21,7 +21,7 @@ async function acknowledgeAll(ids: readonly string[], onProgress: (left: number)
     );
   for (const left = [...ids]; left.length > 0; ) {
     onProgress(left.length);
-    // A batch fails at an older broker, or if its first alert has ended.
+    // A batch fails if its first alert has ended.
     if (ids.length > BATCH && (await send(left.slice(0, BATCH))).length === 0) left.splice(0, BATCH);
     else problems.push(...(await Promise.all(left.splice(0, AT_ONCE).map((id) => send([id])))).flat());
   }

@@ -11,7 +11,7 @@ import {
   request,
   type RouteKey,
 } from '../../parts/api.ts';
-import { askAccepted, reloadAlerts } from '../../store/alerts.ts';
+import { reloadAlerts } from '../../store/alerts.ts';
 import { createLoader } from '../../parts/loader.ts';
 import { poll } from '../../parts/poll.ts';
 
@@ -52,7 +52,7 @@ export function createAlertsData() {
         request('GET /api/v1/silences'),
         request('GET /api/v1/alerts/receivers'),
         request('GET /api/v1/alerts/inhibitions'),
-        askAccepted(),
+        request('GET /api/v1/alerts/accepted'),
       ]),
     (lists) => {
       const [{ rules }, { silences }, { receivers }, { inhibitions }, { accepted }] = lists;

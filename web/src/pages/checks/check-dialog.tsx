@@ -7,7 +7,7 @@ import { Field, FormDialog, labelsIn, labelsText, namesIn } from '../../parts/fo
 import { ManualLink } from '../../parts/manual-link.tsx';
 import { type Check, titleOf } from './checks-data.ts';
 import { createJobForm } from './job.tsx';
-import { completeUrl, nameFor, titleFor, withSuggestedTitle } from '../../../../src/core/features/checks/guess.ts';
+import { completeUrl, nameFor, titleFor } from '../../../../src/core/features/checks/guess.ts';
 
 /** It has a version if the check exists. */
 export type Draft = Partial<Check> & { readonly name: string };
@@ -144,11 +144,10 @@ export function CheckDialog(props: {
       ...(isJob ? job.body() : service()),
       ...relationsIn(form),
       ...(form.title.trim() !== '' && { title: form.title }),
+      ...(usualTitle() !== '' && { title: usualTitle() }),
       ...(start.paused && { paused: true }),
     };
-    const { warnings = [] } = await withSuggestedTitle(usualTitle(), (fields) =>
-      request('PUT /api/v1/checks/{name}', { params: { name }, body: { ...body, ...fields } }),
-    );
+    const { warnings = [] } = await request('PUT /api/v1/checks/{name}', { params: { name }, body });
     props.onSaved(name);
     return warnings;
   }

@@ -16,7 +16,7 @@ import { CheckRow, groupOf, GROUPS } from './check-row.tsx';
 import { type Check, type ChecksData, createChecksData, titleOf } from './checks-data.ts';
 import { StatusPages } from './status-pages/status-pages.tsx';
 import './checks.css';
-import { completeUrl, nameFor, titleFor, withSuggestedTitle } from '../../../../src/core/features/checks/guess.ts';
+import { completeUrl, nameFor, titleFor } from '../../../../src/core/features/checks/guess.ts';
 
 const SHOWN = 50;
 /** With more checks, the page has a search. */
@@ -61,10 +61,8 @@ function AddForm(props: { data: ChecksData; onMore: (draft: Draft) => void }) {
     try {
       // With version 0, a new check never replaces one that has the same name.
       const params = { name: name() };
-      const body = { url: url(), version: 0 };
-      await withSuggestedTitle(title(), (fields) =>
-        request('PUT /api/v1/checks/{name}', { params, body: { ...body, ...fields } }),
-      );
+      const body = { url: url(), version: 0, ...(title() !== '' && { title: title() }) };
+      await request('PUT /api/v1/checks/{name}', { params, body });
       setTyped('');
       show(params.name);
     } catch (error) {

@@ -43,7 +43,7 @@ export function Compare() {
   const inHosts = (more: Record<string, string> = {}) => {
     const choice = named().length > 0 ? { selected: named().join() } : { q: search() };
     const at = view.isLive() ? {} : { at: query('to') ?? '' };
-    return `/?${new URLSearchParams(Object.entries({ ...choice, ...at, ...more }).filter(([, value]) => value !== ''))}`;
+    return `/hosts?${new URLSearchParams(Object.entries({ ...choice, ...at, ...more }).filter(([, value]) => value !== ''))}`;
   };
 
   return (

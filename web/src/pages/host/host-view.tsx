@@ -4,7 +4,7 @@ import { Dynamic } from 'solid-js/web';
 import { PageHosts } from '../../annotations/chart-hosts.ts';
 import { TimeControls } from '../../charts/time-controls.tsx';
 import { WhatChanged } from '../../explain/what-changed.tsx';
-import { link, setQuery } from '../../frame/address.ts';
+import { link } from '../../frame/address.ts';
 import { RuleDialog } from '../../parts/rule-dialog.tsx';
 import { hostName } from '../../store/host.ts';
 import { ChangesTab } from './changes.tsx';
@@ -73,9 +73,6 @@ function TabBar(props: { host: ShownHost; tab: Tab }) {
 }
 
 export function HostView(props: { id: string }) {
-  // Bookmarks of earlier releases have the anchor of a service's section.
-  const service = /^#service-(\w+)$/.exec(location.hash)?.[1];
-  if (service !== undefined) setQuery({ tab: 'services', service }, 'replace');
   const host = createShownHost(props.id);
   const tab = createMemo(() => chosenTab(host));
   return (

@@ -6,7 +6,7 @@ import { hostPath, link } from '../../frame/address.ts';
 import { type Json, messageOf, request } from '../../parts/api.ts';
 import { percent, shortDuration, shortNumber } from '../../parts/format.ts';
 import { createPolled } from '../../parts/polled.ts';
-import { activeAlerts, askAccepted } from '../../store/alerts.ts';
+import { activeAlerts } from '../../store/alerts.ts';
 import { hostName } from '../../store/host.ts';
 import { useStepped } from './stepped.ts';
 
@@ -27,7 +27,7 @@ const ASKED = [
 
 /** Returns a test for the series of a problem that a person has accepted, and that has no new alert. */
 async function askIsAccepted(): Promise<(group: Readonly<Record<string, string>>) => boolean> {
-  const { accepted } = await askAccepted();
+  const { accepted } = await request('GET /api/v1/alerts/accepted');
   return (group) => {
     const isAbout = ({ hostId, labels }: Pick<Json<'Acceptance'>, 'hostId' | 'labels'>) =>
       hostId === group['host'] && ['site', 'site.problem'].every((name) => labels[name] === group[name]);

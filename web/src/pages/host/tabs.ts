@@ -92,7 +92,7 @@ export function hasContent(host: ShownHost, tab: Tab): boolean {
   return byTab[tab]() || thingsIn(host, tab).length > 0;
 }
 
-/** Messages and bookmarks of earlier releases name no tab, so the rest of the address chooses one. */
+/** If the address names no tab, the rest of it chooses one. */
 export function chosenTab(host: ShownHost): Tab {
   const named = query('tab') ?? '';
   if (Object.hasOwn(TABS, named)) return named as Tab;

@@ -1,7 +1,7 @@
 // Sends the requests of many targets in one call, because a call costs the agent and the broker more than its samples do.
 //
 // Invariants
-//   1. A request counts as stored only if the broker has read the whole call, and has refused nothing of it. Otherwise each is sent
+//   1. A request counts as stored only if the broker has refused nothing of the call. Otherwise each is sent
 //      again by itself, and so gets its own answer. The brokers drop what they have already.
 //   2. No request waits for others while the queue is behind. The wait would limit the scrapes of a second.
 import type { Millis } from '../../../../core/base/ids.ts';
@@ -23,7 +23,7 @@ export function createJointWrites({ clock, queue, broker, clients, signal }: Scr
     const answer = await clients(address)
       .write(request, { deadlineMs: requestMs, signal })
       .catch(() => null);
-    const isStored = answer?.hasReadMore === true && answer.reason === '';
+    const isStored = answer?.reason === '';
     if (!isStored) restsUntil = clock.monotonic() + joint.restMs;
     return isStored;
   }

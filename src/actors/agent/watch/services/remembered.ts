@@ -3,7 +3,7 @@
 // lines that begin with a mark.
 //
 //   NAME-PORT          it was read
-//   NAME-PORT.probed   it was only probed. An agent of 0.4.0 ignores this file
+//   NAME-PORT.probed   it was only probed
 //   NAME-PORT.former   it is no longer read. Any user can cause that with an exporter, so the owner must stay known
 import { existsSync, mkdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { escape, unescape } from 'node:querystring';

@@ -72,7 +72,6 @@ export const alerts = {
     summary: 'Lists what is accepted as normal.',
     ...read,
     answer: 'AcceptanceList',
-    isNew: true,
   },
   'DELETE /api/v1/alerts/accepted/{id}': {
     summary: 'Undoes an acceptance. If the problem lasts, its alert fires again.',

@@ -59,8 +59,6 @@ export interface Entry {
   readonly ifOutcomeUnknown?: string;
   /** Set if a broker may need this much longer than usual. The request is then not sent to a second broker while the first one works. */
   readonly waitMs?: number;
-  /** Set if a broker of an older release answers with 404, and no other does. Then the next broker is asked. */
-  readonly isNew?: true;
 }
 
 /** The keys are a method and a path: `GET /api/v1/hosts/{id}`. */

@@ -1,7 +1,7 @@
 // The routes for the services that agents have found. GET /api/v1/hosts lists them.
 import type { Entries } from './entry.ts';
 
-const common = { at: 'forwarded', access: 'operator', isNew: true } as const;
+const common = { at: 'forwarded', access: 'operator' } as const;
 
 export const services = {
   'GET /api/v1/services/dismissals': {
@@ -18,7 +18,7 @@ export const services = {
   },
   'POST /api/v1/services/forget': {
     ...common,
-    summary: 'Makes an agent forget a removed service. Fails with 412 if it runs, or the agent is offline or too old.',
+    summary: 'Makes an agent forget a removed service. Fails with 412 if it runs, or the agent is offline.',
     body: 'ServiceId',
     answer: 'ServiceId',
     ifOutcomeUnknown: '"vedette services" shows whether it is forgotten',

@@ -5,8 +5,7 @@
 //        └─ exists ─▶ its holder is alive ──▶ refused; the error names the holder
 //                     its holder is dead  ──▶ take the lock LOCK.takeover-HOLDER; remove LOCK if it still names that holder; start again
 //
-// If the file cannot be written, the lock is a symbolic link with the same content, which needs no space on the disk. Releases up to 0.2.0
-// cannot read such a lock, and refuse the directory while it exists.
+// If the file cannot be written, the lock is a symbolic link with the same content, which needs no space on the disk.
 //
 // Invariants
 //   1. A lock file is removed only by its holder, or by the process that has the takeover lock for that holder. So nobody removes a lock

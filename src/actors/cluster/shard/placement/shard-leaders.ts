@@ -32,7 +32,7 @@ export interface ShardLeaders {
   isCurrent(shard: ShardId): boolean;
   /** Samples per second in the shards that each broker leads. Only connected brokers are included. */
   loads(): ReadonlyMap<BrokerId, number>;
-  /** False if a connected broker places shards differently for the same version of the members, or is too old to send a hash. */
+  /** False if a connected broker places shards differently for the same version of the members. */
   isLayoutShared(): boolean;
   /**
    * True if `broker` may have a replica, and false once the leaders of all shards have shown that it has none. @param shards the number of

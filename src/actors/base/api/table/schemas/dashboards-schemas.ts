@@ -167,10 +167,7 @@ const Annotation = z.object({
 export const dashboardSchemas = {
   Panel,
   Dashboard: Dashboard.extend(mayBeOld),
-  SavedDashboard: Dashboard.extend({
-    ...mayBeOld,
-    warnings: texts.exactOptional().describe('Only from 0.4.0 and 0.5.0: what was left out for brokers of 0.3.0.'),
-  }),
+  SavedDashboard: Dashboard.extend(mayBeOld),
   NewDashboard: z
     .strictObject({
       ...Dashboard.shape,
