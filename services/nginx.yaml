@@ -84,8 +84,6 @@ rules:
     # nginx reads the two counters one after the other, so they may differ by a few. They cannot be read while it is full, so they show an
     # outage only after its end.
     promql: ${DROPS} unless on (instance, job, port) last_over_time(nginx_refusing_connections[4m])
-    former:
-      promql: ${DROPS}
     threshold: 0.1
     recover: 0.05
     for: 1m

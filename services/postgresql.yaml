@@ -131,9 +131,6 @@ rules:
     promql: >-
       pg_connections_ratio or ${CONNECTIONS} / (${UNRESERVED} or min without (server) ${UNRESERVED} > 0)
       or label_replace(pg_stat_database_numbackends / ignoring (datid, server) group_left () (pg_database_connection_limit > 1), "limit", "the limit of the database $1", "datname", "(.*)")
-    former:
-      message: "{service} uses {value} of its connections"
-      promql: ${CONNECTIONS} / (pg_settings_max_connections or min without (server) (pg_settings_max_connections) > 0)
     usedUpAt: 1
     words: PostgreSQL uses more than {share} of its connections
     message: "{service} uses {value} of its connections: {labels.limit}"
@@ -213,8 +210,6 @@ rules:
 
   archiving-fails:
     promql: pg_archiver_stalled_seconds > 30 or (${ARCHIVING_FAILS})
-    former:
-      promql: ${ARCHIVING_FAILS}
     for: 2m
     needsDisk: true
     words: PostgreSQL cannot archive its WAL

@@ -103,24 +103,10 @@ export function ruleNames({ name, rules }: ServiceFile, keys: readonly string[],
 export function ruleOf(file: ServiceFile, key: string, written: WrittenRule): ServiceRule {
   for (const field of ['words', 'message', 'why', 'fires', 'quiet'])
     if (!(field in written)) throw invalidArgument(field, `${field} is missing`);
-  const {
-    since,
-    like,
-    former,
-    holdsBack,
-    note,
-    needsAgent = false,
-    tried,
-    fires = [],
-    quiet = [],
-    ...fields
-  } = written;
+  const { since, like, holdsBack, note, needsAgent = false, tried, fires = [], quiet = [], ...fields } = written;
   const name = `${file.name}-${key}`;
   const server = `${file.title} {labels.port} on {host}`;
-  const textsOf = ({ promql, message }: Partial<WrittenRule>): RuleJson => ({
-    ...(promql && { promql: withPieces(promql, file.define) }),
-    ...(message && { message: message.replaceAll('{service}', server) }),
-  });
+  const { promql, message } = fields;
   const resolved = key === 'down' ? 'is up again' : RESOLVED[fields.means ?? (like && LIKE[like].means) ?? ''];
   const entry: RuleJson = {
     resolved: `${server} ${resolved ?? 'has recovered'}`,
@@ -136,12 +122,12 @@ export function ruleOf(file: ServiceFile, key: string, written: WrittenRule): Se
     ...(since && { since }),
     ...(like && LIKE[like]),
     ...fields,
-    ...textsOf(fields),
+    ...(promql && { promql: withPieces(promql, file.define) }),
+    ...(message && { message: message.replaceAll('{service}', server) }),
     ...(key === 'down' && { messageWithReason: `${server} {reason}` }),
-    ...(former && { former: textsOf(former) }),
     ...(holdsBack && { holdsBack: ruleNames(file, holdsBack, 'holdsBack') }),
   };
-  const ofAnyRule = Object.entries(entry).filter(([field]) => field !== 'former' && !(field in NO_MEANING));
+  const ofAnyRule = Object.entries(entry).filter(([field]) => !(field in NO_MEANING));
   const rule = parseRule(name, {
     ...Object.fromEntries(ofAnyRule),
     needsSeenUp: fields.needsSeenUp,

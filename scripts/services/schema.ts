@@ -46,7 +46,6 @@ const rule = z
     words: text,
     message: text.regex(/\{service\}/, 'it must have {service}, which names the server and its host'),
     why: text,
-    former: z.strictObject({ promql: text, message: text.optional() }),
     /** For the reference: what `words` leaves out. */
     note: text,
     /** For the reference: no exporter has the series. */

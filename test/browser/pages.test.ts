@@ -731,10 +731,7 @@ test('the page Targets shows what an agent scrapes and drops, and the other sour
   agent.kill('SIGKILL');
 });
 
-test('the keyboard reaches the content at once', async ({
-  page,
-  url,
-}) => {
+test('the keyboard reaches the content at once', async ({ page, url }) => {
   await page.goto(`${url}/hosts?q=web-2&as=table`);
   await page.locator('.fleet [data-host="web-2"]').waitFor();
   const isInContent = () => page.evaluate(() => document.activeElement?.closest('main') !== null);

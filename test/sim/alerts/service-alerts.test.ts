@@ -11,6 +11,7 @@ import { FEATURES, REQUIRED_FEATURES } from '../../../src/core/features/control/
 import type { BrokerId } from '../../../src/core/base/ids.ts';
 import { parseSelector } from '../../../src/core/data/model/names.ts';
 import { STALE, writeBody } from '../../support/exporters.ts';
+import { WHOLE_COPIES } from '../../compatibility/whole-copies.ts';
 import { withNewRules } from '../../support/new-rules.ts';
 import { allReady, answerOf } from '../../support/scenes.ts';
 
@@ -265,8 +266,8 @@ test('a threshold that was changed under release 0.3.0 applies to all limits aft
   const db: Page = { pg_up: 1, pg_stat_database_numbackends: 60, pg_settings_max_connections: 100, [role]: 0.7 };
   const { news, cluster, id, ask } = await watched({ db });
   const name = 'postgresql-connections-full';
-  const { json, former } = BUILT_IN.get(name) ?? {};
-  const body = JSON.stringify({ ...json, ...former, threshold: 0.5, recover: undefined });
+  const { promql, message } = WHOLE_COPIES['0.3.0'];
+  const body = JSON.stringify({ ...BUILT_IN.get(name)?.json, promql, message, threshold: 0.5, recover: undefined });
   await ask(cluster.broker(id).documents.change({ documentChanged: { kind: 'rule', name, body } }));
   assert.equal(await news(4 * MINUTE), [
     'ops: PostgreSQL on db uses 60 % of its connections',

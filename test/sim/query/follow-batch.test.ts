@@ -36,8 +36,7 @@ async function setUp(options: Partial<WorldOptions> = {}) {
       ...world.client(address),
       subscribe: (request) => world.client(setting.streamsAt || address).subscribe(request),
     }),
-    fetchJson: (address, path) =>
-      world.fetchJson(address, path),
+    fetchJson: (address, path) => world.fetchJson(address, path),
     connections,
     processFigures: () => NO_FIGURES,
     askSupervisor: null,

@@ -10,6 +10,7 @@ import { DECLARED_FIELDS, type RuleJson } from '../../../core/alerts/rules/rule.
 import { cached } from '../../../core/base/cached.ts';
 import { isObject } from '../../../core/base/is-object.ts';
 import { objectBehind } from '../../../core/host/kubernetes/rule-source.ts';
+import { isImportOfFirstRelease } from '../../../core/migrations/rules.ts';
 import type { ImportedRule } from './prometheus-rules.ts';
 
 export interface Naming {
@@ -45,15 +46,6 @@ function nameFrom(text: string): string {
   return Array.from(name).slice(0, 90).join('');
 }
 
-/** The name that release 0.1.0 gave, or its start. */
-const formerName = ({ kind, prometheus: { name } }: ImportedRule): string =>
-  kind === 'recording'
-    ? name
-    : name
-        .trim()
-        .replaceAll(/[^\w.-]+/g, '-')
-        .slice(0, 48);
-
 /** @param rules of one kind. */
 export function nameRules(rules: readonly ImportedRule[], { stored, reserved, sources, exists }: Known): Naming {
   const taken = new Set(reserved);
@@ -77,7 +69,7 @@ export function nameRules(rules: readonly ImportedRule[], { stored, reserved, so
     resourceOf(rule.prometheus.file) === resourceOf(old.origin?.file) &&
     (basename(pathOf(rule.prometheus.file)) === basename(pathOf(old.origin?.file)) || sameQuery(rule, old, name)) &&
     isGone(rule, old, name);
-  const isFormer: Test = (rule, old, name) => name.startsWith(formerName(rule)) && old.body['threshold'] === undefined;
+  const isOfFirstRelease: Test = (rule, old, name) => isImportOfFirstRelease(rule, name, old.body);
 
   function pair(tests: readonly Test[], key = (rule: ImportedRule) => rule.prometheus.name): void {
     for (const rule of rules) {
@@ -97,7 +89,7 @@ export function nameRules(rules: readonly ImportedRule[], { stored, reserved, so
   for (const place of [[sameFile, sameGroup], [isMoved]])
     for (const content of [[sameQuery, sameLabels], [sameLabels], [sameQuery], []]) pair([...place, ...content]);
   pair([sameFile, sameQuery]);
-  pair([sameQuery, isFormer], () => '');
+  pair([sameQuery, isOfFirstRelease], () => '');
 
   for (const name of stored.keys()) taken.add(name);
   const holders = new Map([...stored, ...[...names].map(([rule, name]) => [name, rule.body] as const)]);

@@ -5,6 +5,7 @@ import { describeError, VedetteError } from '../../../core/base/errors.ts';
 import type { Millis, ShardId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { filteredLabels, type WriteFilter } from '../../../core/data/protocols/encode-write-request.ts';
+import { migratePosition } from '../../../core/migrations/positions.ts';
 import { repeat } from '../../../streams/time/repeat.ts';
 import { createProblemLog, LASTING_MS } from '../../../streams/problem-log.ts';
 import type { ControlChanges } from '../../cluster/control/create-admin-service.ts';
@@ -56,9 +57,7 @@ export function createRemoteWrite({ target, state, change, ...ports }: RemoteWri
   function savedPosition(shard: ShardId): SentPosition | null {
     const document = documentOf(shard);
     if (document === undefined) return null;
-    const saved = JSON.parse(document.body) as SentPosition | number;
-    // Earlier versions saved only the index.
-    return typeof saved === 'number' ? [saved, 0] : saved;
+    return migratePosition(JSON.parse(document.body) as SentPosition | number);
   }
 
   const report = createProblemLog('saving the position of remote write', ports, LASTING_MS);

@@ -123,7 +123,10 @@ export async function add(values: Values, words: readonly string[]): Promise<num
   const name = given ?? nameFor(url ?? '', taken);
   const body = { ...written, version: 0 } as Body<'PUT /api/v1/checks/{name}'>;
   const title = (given ?? values.optional('title')) === undefined ? titleFor(url ?? '', name) : '';
-  const check = await ask('PUT /api/v1/checks/{name}', { params: { name }, body: { ...body, ...(title && { title }) } });
+  const check = await ask('PUT /api/v1/checks/{name}', {
+    params: { name },
+    body: { ...body, ...(title && { title }) },
+  });
   const what = isJob ? `a scheduled job, ${dueText(check)}` : `${check.url}, every ${check.every}`;
   printAnswer(values, check, `${printable(`${name} is stored: ${what}`)}\n`);
   hintWarnings(check.warnings ?? []);

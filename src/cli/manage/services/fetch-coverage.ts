@@ -13,7 +13,10 @@ export interface Coverage {
 export async function fetchCoverage(ask: AskBrokers): Promise<Coverage> {
   const { hosts, reason } = await ask('GET /api/v1/hosts');
   const { alerts, complete } = await ask('GET /api/v1/alerts');
-  const { dismissals, incompleteReason } = await ask('GET /api/v1/services/dismissals').catch((error: unknown) => ({ dismissals: [], incompleteReason: describeError(error) }));
+  const { dismissals, incompleteReason } = await ask('GET /api/v1/services/dismissals').catch((error: unknown) => ({
+    dismissals: [],
+    incompleteReason: describeError(error),
+  }));
   return {
     services: coverageOf(hosts, dismissals, alerts),
     hostIds: hosts.map(({ hostId }) => hostId),

@@ -20,7 +20,7 @@ export interface FailingSeries {
 
 const { rowsLateMs, seriesPerAlertMax } = limits.alerts;
 
-/** @param recorded `Alert.series`. It is empty if release 0.1.0 recorded the alert: then all series that fail now count as announced. */
+/** @param recorded `Alert.series`. If it is empty, they are unknown, and all series that fail now count as announced. */
 export function createFailingSeries(recorded: readonly string[]): FailingSeries {
   let isKnown = recorded.length > 0;
   /** The time at which each member last failed; null until the first update. */

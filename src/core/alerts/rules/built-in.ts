@@ -172,14 +172,13 @@ interface BuiltIn {
   readonly rule: Rule;
   readonly json: RuleJson;
   readonly meaning: Partial<Meaning>;
-  readonly former: RuleJson;
 }
 
-function readEntry(name: string, { former = {}, ...entry }: Entry): BuiltIn {
+function readEntry(name: string, entry: Entry): BuiltIn {
   const fields = Object.entries({ ...entry, isBuiltIn: true, hasUsualMessage: true });
   const json = Object.fromEntries(fields.filter(([field]) => !(field in NO_MEANING)));
   const meaning = Object.fromEntries(fields.filter(([field]) => field in NO_MEANING));
-  return { rule: { ...parseStoredRule(name, json), ...meaning }, json, meaning, former };
+  return { rule: { ...parseStoredRule(name, json), ...meaning }, json, meaning };
 }
 
 export const BUILT_IN: ReadonlyMap<string, BuiltIn> = new Map(

@@ -4,7 +4,8 @@ import { isSameJson } from '../../base/collections.ts';
 import { didYouMean } from '../../base/text/did-you-mean.ts';
 import { invalidArgument } from '../../base/errors.ts';
 import { isObject } from '../../base/is-object.ts';
-import { BUILT_IN, HOST_OFFLINE_METRIC, MACHINE_OFFLINE_METRIC } from './built-in.ts';
+import { currentMetricOf, withCurrentQuery } from '../../migrations/rules.ts';
+import { BUILT_IN } from './built-in.ts';
 import { narrows } from './conditions.ts';
 import { DEFAULT_SEVERITY, parseRule, parseStoredRule, type Rule, type RuleJson, ruleJson } from './rule.ts';
 
@@ -18,25 +19,16 @@ export function withBuiltIn(name: string, written: unknown): unknown {
   return { ...json, ...('threshold' in written ? { recover: undefined } : {}), ...written };
 }
 
-/** Replaces the query that a built-in rule had in release 0.3.0, which stored copies may still have. */
-function withCurrentQuery(rule: Rule): Rule {
-  const { former, rule: current } = BUILT_IN.get(rule.name) ?? {};
-  if (former?.['promql'] === undefined || current === undefined || rule.promql !== former['promql']) return rule;
-  const hasUsualMessage = rule.message === (former['message'] ?? current.message);
-  return { ...rule, promql: current.promql, message: hasUsualMessage ? current.message : rule.message };
-}
-
 function isChangeOf(rule: Rule, usual: Rule): boolean {
-  // Up to release 0.2.0, `host-offline` had the first metric.
-  const metric = rule.metric === HOST_OFFLINE_METRIC ? MACHINE_OFFLINE_METRIC : rule.metric;
-  const isSame = metric === usual.metric && rule.promql === usual.promql && rule.when === usual.when;
+  const isSame = currentMetricOf(rule) === usual.metric && rule.promql === usual.promql && rule.when === usual.when;
   return rule.prometheus === null && (isSame || narrows(rule, usual));
 }
 
 function withMeaning(given: Rule): Rule {
-  const rule = withCurrentQuery(given);
-  const { rule: usual, meaning } = BUILT_IN.get(rule.name) ?? {};
-  if (usual === undefined || !isChangeOf(rule, usual)) return rule;
+  const { rule: usual, meaning } = BUILT_IN.get(given.name) ?? {};
+  if (usual === undefined) return given;
+  const rule = withCurrentQuery(given, usual);
+  if (!isChangeOf(rule, usual)) return rule;
   // A user who has changed `for` gets what they asked for.
   const usedUpAt = rule.forMs === usual.forMs ? usual.usedUpAt : null;
   return { ...rule, ...meaning, usedUpAt, hasUsualMessage: rule.message === usual.message, ...rule.declared };

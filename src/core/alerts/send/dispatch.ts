@@ -211,6 +211,6 @@ function isDealtWith(alert: AgreedAlert, name: string, receiver: Receiver, { ver
   return formerTargetOf(delivery, receiver) === undefined;
 }
 
-/** The last message about an alert to a receiver. Release 0.1.0 did not record it. */
+/** The last message about an alert to a receiver. If none is recorded, the time at which the alert fired stands in for it. */
 export const deliveryOf = ({ deliveries, firedMs }: AgreedAlert, name: string): Delivery =>
   deliveries.find(({ receiver }) => receiver === name) ?? { receiver: name, atMs: firedMs, refusedVersion: 0 };

@@ -6,12 +6,12 @@ import { limits } from '../../../../core/base/limits.ts';
 import { isSlow, learnPace, slowText } from '../../../../core/host/sites/pace.ts';
 import type { Clock } from '../../../../streams/time/clock.ts';
 import { repeat } from '../../../../streams/time/repeat.ts';
+import { migratePace } from '../../migrations/missing-fields.ts';
 import { type CounterFile, restored, savedIn } from '../host/counter-file.ts';
 
 const FILE_FORMAT = 'paces 1';
-const SAVED = { answers: 0, usualMs: 1, slowRuns: 0, quickRuns: 0, slowMs: 0 };
-/** The two slow runs before the last. The files of 0.5.0 lack them. */
-const NEW = { ...SAVED, secondMs: 0, thirdMs: 0 };
+/** `secondMs` and `thirdMs` are the two slow runs before the last. */
+const NEW = { answers: 0, usualMs: 1, slowRuns: 0, quickRuns: 0, slowMs: 0, secondMs: 0, thirdMs: 0 };
 const USUAL_MS = 6 * 60 * 60_000;
 const TICK_MS = 50;
 
@@ -21,9 +21,7 @@ const runsNeeded = (everyMs: Millis): number => Math.max(3, 1 + 60_000 / everyMs
 type Versioned = { readonly name: string; readonly version: number };
 
 export function createSlowness(clock: Clock, file?: CounterFile) {
-  const paces = new Map(
-    file && savedIn(file, FILE_FORMAT).map(([key, one]) => [key, { ...NEW, ...restored(SAVED, one) }]),
-  );
+  const paces = new Map(file && savedIn(file, FILE_FORMAT).map(([key, one]) => [key, restored(NEW, migratePace(one))]));
   let savedAt = clock.monotonic();
 
   function save(isRoutine = false): void {

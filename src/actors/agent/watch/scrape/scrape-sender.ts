@@ -17,6 +17,7 @@ import type { MonitorClient } from '../../../base/api/monitor-client.ts';
 import type { SampleQueue } from '../../../base/stores/queue/queue.ts';
 import type { ReporterPorts } from '../../link/broker-link.ts';
 import { createProblemLog } from '../../../../streams/problem-log.ts';
+import { migrateScrape } from '../../migrations/missing-fields.ts';
 import { createJointWrites } from './joint-writes.ts';
 
 export interface ScrapeSenderPorts extends Pick<ReporterPorts, 'agentId' | 'clock' | 'random' | 'warn'> {
@@ -71,9 +72,7 @@ export function startScrapeSender(ports: ScrapeSenderPorts): ScrapeSender {
     const [next] = queue.readFrom((sending.at(-1)?.sequence ?? queue.firstSequence - 1) + 1, 0);
     if (next === undefined) return false;
     const { sequence, record } = next;
-    const scrape = vedette.v1.QueuedScrape.decode(record);
-    // The scrapes of release 0.2.0 have no `target`. They come from --scrape, whose targets have this key.
-    scrape.target ||= `${scrape.hostId}/${scrape.job}`;
+    const scrape = migrateScrape(vedette.v1.QueuedScrape.decode(record));
     const before = sending.findLast(({ target }) => target === scrape.target)?.sent;
     const sent = Promise.resolve(before).then(async () => {
       // A scrape that has waited for the one before it must catch up.

@@ -20,6 +20,7 @@ import {
   shownParts,
   type Trouble,
 } from '../../../../core/host/sites/trouble.ts';
+import { migrateJudgment } from '../../migrations/missing-fields.ts';
 import { restored } from '../host/counter-file.ts';
 import type { Figure } from '../notable-series.ts';
 
@@ -57,8 +58,7 @@ const LATE_MS: Millis = 45_000;
 const objectIn = (saved: unknown): Saved => (isObject(saved) ? saved : {});
 
 function restoreTrial(harm: Harm, saved: Saved, nowMs: Millis): Trial {
-  // Release 0.5.0 has no `badMs`, and no `total`.
-  const judgment = { ...restored(NEW_JUDGMENT, { badMs: 0, ...saved }), recent: [], pending: [] };
+  const judgment = { ...restored(NEW_JUDGMENT, migrateJudgment(saved)), recent: [], pending: [] };
   const { bad, firstMs } = restored({ ...NO_TOTAL, firstMs: nowMs - TERMS[harm].spanMs }, saved['total']);
   // Nobody has read the log meanwhile, so that time is no silence.
   const total = { harm, mark: judgment.mark, route: '', ms: 0, successes: 0, bad, firstMs, lastMs: nowMs };

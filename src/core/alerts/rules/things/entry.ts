@@ -3,8 +3,8 @@ import { mapValues } from '../../../base/collections.ts';
 import type { Meaning } from '../meaning.ts';
 import type { RuleJson } from '../rule.ts';
 
-/** A built-in rule, as plain data. `former` has the fields that it had in release 0.3.0, by which a stored copy is recognized. */
-export type Entry = RuleJson & Partial<Meaning> & { readonly former?: RuleJson };
+/** A built-in rule, as plain data. */
+export type Entry = RuleJson & Partial<Meaning>;
 export type Entries = Readonly<Record<string, Entry>>;
 
 export const sharing = (shared: Entry, entries: Entries): Entries =>
