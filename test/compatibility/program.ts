@@ -11,6 +11,8 @@ export const HERE = fileURLToPath(new URL('test/compatibility/', packageRoot));
 export const THIS_CHECKOUT = join(HERE, '../..');
 /** Each release has a folder that is named after its version. */
 export const RELEASES = readdirSync(HERE).filter((name) => /^\d+\.\d+\.\d+$/.test(name));
+/** Only its interfaces and scenario files are recorded. */
+export const LAST_RELEASE = RELEASES.at(-1) ?? '';
 const PATIENCE_MS = 60_000;
 
 /** Finds the version of a checkout that is to be recorded, and the folder for its files. */

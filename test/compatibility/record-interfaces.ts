@@ -17,5 +17,5 @@ for (let run = 1; run < RUNS; run++) {
 }
 names.forgetChance();
 mkdirSync(folder, { recursive: true });
-const head = `# The interfaces of vedette ${version}, written by record-interfaces.ts. Never remove a line.`;
+const head = `# The interfaces of vedette ${version}, written by record-interfaces.ts.`;
 writeFileSync(join(folder, 'interfaces.txt'), `${head}\n${names.toString()}\n`);
