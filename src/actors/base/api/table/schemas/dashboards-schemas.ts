@@ -167,7 +167,7 @@ const Annotation = z.object({
 export const dashboardSchemas = {
   Panel,
   Dashboard: Dashboard.extend(mayBeOld),
-  SavedDashboard: Dashboard.extend(mayBeOld),
+  SavedDashboard: Dashboard.extend({ ...mayBeOld, warnings: texts.exactOptional() }),
   NewDashboard: z
     .strictObject({
       ...Dashboard.shape,
