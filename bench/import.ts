@@ -7,6 +7,7 @@ import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { compressSnappy } from '../src/actors/base/stores/snappy.ts';
+import { writeVarint } from '../src/core/base/varint.ts';
 import { prometheus } from '../src/core/data/proto/proto.ts';
 import { HOUR_MS, sizeText } from '../src/core/base/text/units.ts';
 import { createRandom } from '../src/streams/random.ts';
@@ -55,8 +56,8 @@ async function fillPrometheus(): Promise<number> {
     });
     // Snappy's format, with one literal: its length as a varint, its tag, and its length - 1.
     const length = parts.reduce((sum, part) => sum + part.length, 0);
-    const head = [0, 7, 14].map((shift) => (length >> shift) | 0x80).concat(length >> 21, 63 << 2, 0, 0, 0, 0);
-    const body = Buffer.concat([Buffer.from(head), ...parts]);
+    const body = Buffer.concat([Buffer.of(0, 0, 0, 0, 63 << 2, 0, 0, 0, 0), ...parts]);
+    writeVarint(body, 0, length, 4);
     body.writeUInt32LE(length - 1, 5);
     return { body, parts, values: templates.map(({ value }) => value) };
   });

@@ -4,6 +4,7 @@
 //
 //   WriteRequest { 1: TimeSeries { 1: Label { 1: name, 2: value } …, 2: Sample { 1: double, 2: ms since 1970 } … } … }
 import { cached } from '../../src/core/base/cached.ts';
+import { varintBytes, writeVarint } from '../../src/core/base/varint.ts';
 import type { Batch } from '../support/fleet.ts';
 
 /** The size of a Sample: tag, length; tag, double; tag, time. */
@@ -88,8 +89,7 @@ const field = (tag: number, content: Buffer): Buffer =>
   Buffer.concat([Buffer.from([tag]), varint(content.length), content]);
 
 function varint(value: number): Buffer {
-  const bytes: number[] = [];
-  let rest = value;
-  for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) bytes.push((rest % 0x80) | 0x80);
-  return Buffer.from([...bytes, rest]);
+  const bytes = Buffer.alloc(varintBytes(value));
+  writeVarint(bytes, 0, value);
+  return bytes;
 }

@@ -1,5 +1,6 @@
 // A fleet of node_exporters as a Prometheus sends it: about 1,000 series a host, divided among queues, 2,000 samples in a request.
 import { compressSnappy } from '../../src/actors/base/stores/snappy.ts';
+import { writeVarint } from '../../src/core/base/varint.ts';
 import { prometheus } from '../../src/core/data/proto/proto.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { listening, sleep, start, stop } from './children.ts';
@@ -154,8 +155,6 @@ function nextSample(series: Series, time: number, scrapeMs: number, chance: numb
   const { bytes } = series;
   bytes.writeDoubleLE(series.value, bytes.length - VALUE_FROM_END);
   // Each host is scraped at its own moment, and none at a step of a query, where Prometheus 2 and 3 differ.
-  let rest = time + 1 + ((host * 137) % (scrapeMs - 1));
-  for (let left = TIME_BYTES; left > 0; left--, rest = Math.floor(rest / 128))
-    bytes[bytes.length - left] = (rest % 128) | (left > 1 ? 128 : 0);
+  writeVarint(bytes, bytes.length - TIME_BYTES, time + 1 + ((host * 137) % (scrapeMs - 1)), TIME_BYTES);
   return bytes;
 }

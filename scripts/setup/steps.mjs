@@ -122,6 +122,7 @@ export const STEPS = {
       'CHANGELOG.md',
       'gen/services',
       'src/client',
+      'src/core/base/varint.ts',
       'src/core/data/protocols/wire-reader.ts',
       ...SHARED_WITH_PAGES,
     ],

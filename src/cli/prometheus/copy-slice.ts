@@ -3,6 +3,7 @@
 //   remote read ─▶ chunks ─▶ the samples that are wanted ─▶ bodies of remote write ─▶ Import, a few at a time
 //                                  └─▶ the figures of hosts ─────────────────▲
 import { compressSnappy } from '../../actors/base/stores/snappy.ts';
+import { writeVarint } from '../../core/base/varint.ts';
 import { COUNTER_NAMES } from '../../core/data/host-figures/derived.ts';
 import type { Millis } from '../../core/base/ids.ts';
 import { limits } from '../../core/base/limits.ts';
@@ -221,15 +222,5 @@ class Body {
     this.#bytes[LENGTH_BYTES] = 63 << 2;
     this.#bytes.writeUInt32LE(this.length - 1, LENGTH_BYTES + 1);
     return this.#bytes.subarray(0, this.#at);
-  }
-}
-
-/** Pads the number to a fixed length, which both protobuf and Snappy allow. */
-function writeVarint(bytes: Uint8Array, at: number, number: number, length: number): void {
-  let left = number;
-  for (let byte = 0; byte < length; byte++) {
-    const next = Math.floor(left / 128);
-    bytes[at + byte] = (left - 128 * next) | (byte < length - 1 ? 0x80 : 0);
-    left = next;
   }
 }

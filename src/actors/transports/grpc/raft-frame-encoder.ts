@@ -2,6 +2,7 @@
 // for every enclosing message. The result is identical.
 //
 //   frame { raft { message { group, term, append { prevIndex, …, entry { term, kind, payload }, … } }, … } }
+import { varintBytes, writeVarint } from '../../../core/base/varint.ts';
 import { vedette } from '../../../core/data/proto/proto.ts';
 
 type Message = vedette.v1.IRaftMessage;
@@ -29,12 +30,6 @@ type Plan =
       readonly append: Append;
       readonly appendBytes: number;
     };
-
-function varintBytes(value: number): number {
-  let bytes = 1;
-  for (let rest = value; rest >= 128; rest = Math.floor(rest / 128)) bytes++;
-  return bytes;
-}
 
 /** The encoded size of a number field. Protobuf leaves out zeros. */
 const numberBytes = (value: number | null | undefined): number => (value ? 1 + varintBytes(value) : 0);
@@ -99,14 +94,6 @@ function writeAppend(buffer: Buffer, from: number, plan: Extract<Plan, { encoded
     const payload = entry.payload;
     if (payload && payload.length > 0) at = writeBytes(buffer, writeHead(buffer, at, PAYLOAD, payload.length), payload);
   }
-  return at;
-}
-
-function writeVarint(buffer: Buffer, from: number, value: number): number {
-  let at = from;
-  let rest = value;
-  for (; rest >= 128; rest = Math.floor(rest / 128)) buffer[at++] = (rest % 128) | 128;
-  buffer[at++] = rest;
   return at;
 }
 

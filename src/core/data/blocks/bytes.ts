@@ -1,17 +1,8 @@
-// Reads and writes the bytes and integers of a block. A varint has seven bits in each byte, the lowest first.
+// Reads and writes the bytes and integers of a block.
+import { endOfVarint, VARINT_BYTES_MAX, varintAt, writeVarint } from '../../base/varint.ts';
 
 /** Bytes that do not follow the format, although their checksum may be right. */
 export class Malformed extends Error {}
-
-/** A varint is below 2^53, so a double holds it. */
-const VARINT_BYTES_MAX = 8;
-
-export const zigzag = (integer: number): number => (integer < 0 ? -2 * integer - 1 : 2 * integer);
-
-export function unzigzag(code: number): number {
-  const half = Math.floor(code / 2);
-  return code === 2 * half ? half : -half - 1;
-}
 
 export class ByteWriter {
   bytes = new Uint8Array(4096);
@@ -42,9 +33,7 @@ export class ByteWriter {
 
   varint(value: number): void {
     this.reserve(VARINT_BYTES_MAX);
-    let rest = value;
-    for (; rest >= 128; rest = Math.floor(rest / 128)) this.bytes[this.length++] = (rest & 127) | 128;
-    this.bytes[this.length++] = rest;
+    this.length = writeVarint(this.bytes, this.length, value);
   }
 
   uint32(value: number): void {
@@ -76,12 +65,10 @@ export class ByteReader {
   }
 
   varint(): number {
-    let value = 0;
-    for (let count = 0, factor = 1; count < VARINT_BYTES_MAX; count++, factor *= 128) {
-      const byte = this.byte();
-      value += (byte & 127) * factor;
-      if (byte < 128 && value <= Number.MAX_SAFE_INTEGER) return value;
-    }
-    throw new Malformed('a varint is too long');
+    const end = endOfVarint(this.bytes, this.at, this.end);
+    const value = varintAt(this.bytes, this.at, end);
+    if (end < 0 || value > Number.MAX_SAFE_INTEGER) throw new Malformed('a varint is incomplete or too long');
+    this.at = end;
+    return value;
   }
 }

@@ -1,5 +1,6 @@
 // Writes a column (column.ts).
-import { type ByteWriter, zigzag } from './bytes.ts';
+import { zigzag } from '../../base/varint.ts';
+import type { ByteWriter } from './bytes.ts';
 import {
   BITS_MAX,
   COLUMN_MAX,

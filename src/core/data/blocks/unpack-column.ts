@@ -1,5 +1,6 @@
 // Reads a column (column.ts) in TypeScript. native/unpack.cc must have the same results, also for malformed bytes, so both compute alike.
-import { ByteReader, Malformed, unzigzag } from './bytes.ts';
+import { unzigzag } from '../../base/varint.ts';
+import { ByteReader, Malformed } from './bytes.ts';
 import { BITS_MAX, COLUMN_MAX, DECIMALS_MASK, HAS_CARRY, HAS_HIGH, HAS_LOW, halvesOf } from './column.ts';
 import { IS_SPARSE, POWERS, type Unpack, WIDTH_SHIFT } from './column.ts';
 

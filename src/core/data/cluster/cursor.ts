@@ -7,6 +7,7 @@ import { crc32c } from '../../base/crc32c.ts';
 import { invalidArgument } from '../../base/errors.ts';
 import { hash32 } from '../../base/hash.ts';
 import type { ClusterId, LogIndex, Millis } from '../../base/ids.ts';
+import { endOfVarint, VARINT_BYTES_MAX, varintAt, writeVarint } from '../../base/varint.ts';
 
 export interface Cursor {
   readonly control: LogIndex;
@@ -20,7 +21,6 @@ export interface Cursor {
 export const NOT_BEGUN = -1;
 
 const VERSION = 1;
-const VARINT_BYTES_MAX = 8;
 /** The size of the fields with a fixed length: version, hash and checksum. */
 const FRAME_BYTES = 9;
 
@@ -63,30 +63,12 @@ export function decodeCursor(text: string, cluster: ClusterId, shardCount: numbe
 const malformed = () =>
   invalidArgument('cursor', 'the cursor is malformed: send it exactly as it was received, or leave it empty');
 
-/** @returns the offset after the varint. */
-function writeVarint(bytes: Uint8Array, from: number, value: number): number {
-  let rest = value;
-  let at = from;
-  while (rest >= 0x80) {
-    bytes[at++] = (rest % 0x80) | 0x80;
-    rest = Math.floor(rest / 0x80);
-  }
-  bytes[at++] = rest;
-  return at;
-}
-
 function readVarint(bytes: Uint8Array, reader: { at: number }): number {
-  let value = 0;
-  for (let scale = 1; scale <= 2 ** 49; scale *= 0x80) {
-    const byte = bytes[reader.at++];
-    if (byte === undefined) throw malformed();
-    value += (byte & 0x7f) * scale;
-    if (byte < 0x80) {
-      if (!Number.isSafeInteger(value)) throw malformed();
-      return value;
-    }
-  }
-  throw malformed();
+  const end = endOfVarint(bytes, reader.at, bytes.length);
+  const value = varintAt(bytes, reader.at, end);
+  if (end < 0 || !Number.isSafeInteger(value)) throw malformed();
+  reader.at = end;
+  return value;
 }
 
 function writeUint32(bytes: Uint8Array, at: number, value: number): void {

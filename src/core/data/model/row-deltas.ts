@@ -9,13 +9,13 @@
 //   2. Nothing is rounded: a value is written as steps only if the reader's arithmetic gives exactly that value.
 import { invalidArgument, type VedetteError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
+import { endOfVarint, unzigzag, VARINT_BYTES_MAX, varintAt, writeVarint, zigzag } from '../../base/varint.ts';
 
 /** The steps in 1: for pages of memory, and for the decimals of host-metrics.ts. The writer takes the first that fits. */
 const SCALES = [1 / 4096, 1, 10, 100, 1e3, 1e4, 1e6] as const;
 const WHOLE = SCALES.length;
 /** With its sign and scale, a smaller number of steps fits into a double and into a varint of eight bytes. */
 const STEPS_MAX = 2 ** 48;
-const VARINT_BYTES_MAX = 8;
 const CHANGE_BYTES_MAX = 9;
 
 /** The last value in steps. NaN, and one that is too large to count in steps, is 0. */
@@ -36,18 +36,9 @@ function codeOf(value: number, last: number): number {
     const scale = SCALES[code] ?? 1;
     const from = stepsIn(last, scale);
     const steps = Math.round(value * scale) - from;
-    if (Math.abs(steps) < STEPS_MAX && Object.is((from + steps) / scale, value))
-      return 8 * (steps < 0 ? -2 * steps - 1 : 2 * steps) + code;
+    if (Math.abs(steps) < STEPS_MAX && Object.is((from + steps) / scale, value)) return 8 * zigzag(steps) + code;
   }
   return WHOLE;
-}
-
-function writeVarint(bytes: Uint8Array, start: number, value: number): number {
-  let at = start;
-  let rest = value;
-  for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) bytes[at++] = (rest % 0x80) | 0x80;
-  bytes[at] = rest;
-  return at + 1;
 }
 
 export class DeltaWriter {
@@ -119,21 +110,17 @@ export class DeltaReader {
       const scale = SCALES[code % 8];
       if (scale === undefined) last[column] = this.#float(bytes);
       else {
-        const signed = Math.floor(code / 8);
-        const steps = signed % 2 === 0 ? signed / 2 : -(signed + 1) / 2;
+        const steps = unzigzag(Math.floor(code / 8));
         last[column] = (stepsIn(last[column] ?? 0, scale) + steps) / scale;
       }
     }
   }
 
   #varint(bytes: Uint8Array): number {
-    let value = 0;
-    for (let count = 0, factor = 1; count < VARINT_BYTES_MAX; count++, factor *= 0x80) {
-      const byte = bytes[this.#at++];
-      if (byte === undefined) throw malformed('ends within a number');
-      value += (byte & 0x7f) * factor;
-      if (byte < 0x80) return value;
-    }
+    const from = this.#at;
+    this.#at = endOfVarint(bytes, from, bytes.length);
+    if (this.#at >= 0) return varintAt(bytes, from, this.#at);
+    if (bytes.length < from + VARINT_BYTES_MAX) throw malformed('ends within a number');
     throw malformed(`has a varint of more than ${VARINT_BYTES_MAX} bytes`);
   }
 

@@ -1,6 +1,7 @@
 // Encodes and decodes large messages part by part (core/base/work.ts). Their list must be field 1. Protobuf allows this: messages that follow each
 // other are one message, with all their lists joined.
 import protobuf from 'protobufjs/minimal.js';
+import { endOfVarint, varintAt } from '../../base/varint.ts';
 import { joinBytes, SLICE, type Work } from '../../base/work.ts';
 
 export interface MessageType<Plain, Full> {
@@ -57,14 +58,10 @@ export function* decodeInParts<Full>(
   }
 }
 
+/** An item with an invalid length takes the rest, so that the decoder names the fault. */
 function endOfItem(bytes: Uint8Array, start: number): number {
-  let [at, length] = [start + 1, 0];
-  for (let factor = 1; at <= start + 5; factor *= 128) {
-    const byte = bytes[at++] ?? 0;
-    length += (byte & 0x7f) * factor;
-    if (byte < 0x80) break;
-  }
-  return at + length;
+  const end = endOfVarint(bytes, start + 1, bytes.length);
+  return end < 0 ? bytes.length : end + varintAt(bytes, start + 1, end);
 }
 
 /** Yields each field of a message, which is a message by itself. @throws Error at a field that is incomplete or not valid. */

@@ -3,6 +3,7 @@
 import { cached } from '../../base/cached.ts';
 import { checkCount, DECODED } from '../../base/decoded-size.ts';
 import { limits } from '../../base/limits.ts';
+import { writeVarint } from '../../base/varint.ts';
 import { DELIMITED, MalformedMessage, tagOf, WireReader } from '../protocols/wire-reader.ts';
 import { SLICE, type Work } from '../../base/work.ts';
 
@@ -30,8 +31,8 @@ const emptyOf = (type: Decoder) => type.decode(new Uint8Array(0)) as Record<stri
 
 /** The generated code has no description of its fields. So this decodes a message with only that field, and looks at the result. */
 function fieldOf(type: Decoder, number: number): Field {
-  const tag = tagOf(number, DELIMITED);
-  const head = tag < 0x80 ? [tag] : [0x80 | (tag & 0x7f), tag >> 7];
+  const head = new Uint8Array(2);
+  writeVarint(head, 0, tagOf(number, DELIMITED), head.length);
   const message = type.decode(Uint8Array.of(...head, ANY_CONTENT.length, ...ANY_CONTENT)) as object;
   const isFilled = (value: object) => 'decode' in value.constructor || Object.keys(value).length > 0;
   const value: unknown = Object.values(message).find(isFilled);

@@ -5,6 +5,7 @@
 // The labels are encoded once for each definition of a series. Hosts with the same series differ only in `instance`.
 import { cached } from '../../base/cached.ts';
 import { describeError } from '../../base/errors.ts';
+import { writeVarint } from '../../base/varint.ts';
 import type { SeriesDefinition } from '../model/frame.ts';
 import type { HostId, Millis } from '../../base/ids.ts';
 import { limits } from '../../base/limits.ts';
@@ -148,7 +149,7 @@ class ByteWriter {
   tag(field: number, length: number): void {
     this.#reserve(length + 10);
     this.#buffer[this.#at++] = (field << 3) | 2;
-    this.#varint(length);
+    this.#at = writeVarint(this.#buffer, this.#at, length);
   }
 
   bytes(bytes: Uint8Array): void {
@@ -164,21 +165,11 @@ class ByteWriter {
     else this.#view.setBigUint64(this.#at, value === STALE ? STALE_BITS : NAN_BITS, true);
     this.#at += 8;
     this.#buffer[this.#at++] = 2 << 3;
-    this.#varint(time, TIMESTAMP_BYTES);
+    this.#at = writeVarint(this.#buffer, this.#at, time, TIMESTAMP_BYTES);
   }
 
   finish(): Uint8Array {
     return this.#buffer.subarray(0, this.#at);
-  }
-
-  /** @param bytes the minimum length. Smaller numbers are padded, which protobuf allows. */
-  #varint(number: number, bytes = 1): void {
-    let left = number;
-    for (let written = 1; left >= 0x80 || written < bytes; written++) {
-      this.#buffer[this.#at++] = (left % 0x80) | 0x80;
-      left = Math.floor(left / 0x80);
-    }
-    this.#buffer[this.#at++] = left;
   }
 
   #reserve(bytes: number): void {

@@ -3,6 +3,7 @@
 //   XOR    | count (2) | first time, value | first step, value | change of the step, value | …
 //   XOR2   | count (2) | start times (1) | the same, but one prefix tells the change of the step and whether the value changes | …
 import type { Millis } from '../../base/ids.ts';
+import { endOfVarint, INT64_BYTES_MAX, unzigzag, varintAt } from '../../base/varint.ts';
 import { MalformedMessage } from './wire-reader.ts';
 
 export interface Chunk {
@@ -45,14 +46,13 @@ class BitReader {
   }
 
   varint(): number {
-    let value = 0;
-    for (let factor = 1, byte = 0x80; byte >= 0x80; factor *= 128) value += ((byte = this.read(8)) & 0x7f) * factor;
-    return value;
-  }
-
-  zigzag(): number {
-    const value = this.varint();
-    return value % 2 === 0 ? value / 2 : -(value + 1) / 2;
+    // Its bytes need not begin where those of the chunk do.
+    const bytes = new Uint8Array(INT64_BYTES_MAX);
+    for (let end = 1; end <= bytes.length; end++) {
+      bytes[end - 1] = this.read(8);
+      if (endOfVarint(bytes, end - 1, end) === end) return varintAt(bytes, 0, end);
+    }
+    throw new MalformedMessage('a number in a chunk has no end');
   }
 
   /** Counts the ones before the next zero, but at most `max`. */
@@ -108,7 +108,7 @@ export function visitSamples(chunk: Chunk, visit: Visit): void {
 function visitXor({ data, samples }: Chunk, visit: Visit): void {
   const bits = new BitReader(data, 2);
   const value = new Value();
-  let time = bits.zigzag();
+  let time = unzigzag(bits.varint());
   let step = 0;
   value.change(bits, false);
   visit(time, value.high, value.low);
@@ -135,7 +135,7 @@ function visitXor2({ data, samples }: Chunk, visit: Visit): void {
   const value = new Value();
   const hasFirstStart = bits.read(1) === 1;
   const startsFrom = bits.read(7) || samples;
-  let time = bits.zigzag();
+  let time = unzigzag(bits.varint());
   let step = 0;
   value.change(bits, false);
   visit(time, value.high, value.low);

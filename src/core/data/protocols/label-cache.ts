@@ -9,6 +9,7 @@
 // Invariants
 //   1. Only equal bytes match. The hash decides nothing but the chain.
 //   2. A chain has a limit, so keys that were made to collide slow down only themselves.
+import { endOfVarint, varintAt } from '../../base/varint.ts';
 import { each, type Work } from '../../base/work.ts';
 
 /** A record is | NEXT | HASH | LENGTH | … |. A label goes on with its bytes, and a key with the other words and its codes. */
@@ -167,8 +168,9 @@ class Table<Value> {
 
   #addKey(view: DataView, from: number, to: number): number {
     const codes: number[] = [];
+    const bytes = new Uint8Array(view.buffer, view.byteOffset, view.byteLength);
     for (let at = from; at < to; ) {
-      const end = endOfField(view, at, to);
+      const end = endOfField(bytes, at, to);
       codes.push(this.#codeOf(view, at, end));
       at = end;
     }
@@ -242,14 +244,9 @@ export class LabelCache<Value> {
 }
 
 /** A field is | tag | length, a varint | bytes |. */
-function endOfField(view: DataView, from: number, to: number): number {
-  let length = 0;
-  for (let at = from + 1, shift = 0; at < to && shift < 28; at++, shift += 7) {
-    const byte = view.getUint8(at);
-    length |= (byte & 0x7f) << shift;
-    if (byte < 0x80) return Math.min(to, at + 1 + length);
-  }
-  return to;
+function endOfField(bytes: Uint8Array, from: number, to: number): number {
+  const end = endOfVarint(bytes, from + 1, to);
+  return end < 0 ? to : Math.min(to, end + varintAt(bytes, from + 1, end));
 }
 
 export function hashOf(seed: number, view: DataView, from: number, to: number): number {

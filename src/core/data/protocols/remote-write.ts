@@ -2,6 +2,7 @@
 // that, their bytes find it (series-blocks.ts). Fields may come in any order.
 import { checkCount } from '../../base/decoded-size.ts';
 import { limits } from '../../base/limits.ts';
+import { writeVarint } from '../../base/varint.ts';
 import { fromLabelMap, fromPromqlLabels, type PromqlType } from '../prometheus/series.ts';
 import { labelsText } from '../promql/samples.ts';
 import { STALE } from '../series/sample-record.ts';
@@ -246,13 +247,9 @@ class SeriesFinder {
   #writeText(start: number, from: number, to: number): number {
     const key = this.#key;
     const message = this.#message;
-    const length = to - from;
     key[start] = 0;
     // A varint of three bytes holds `definitionBytesMax`.
-    key[start + 1] = length | 0x80;
-    key[start + 2] = (length >> 7) | 0x80;
-    key[start + 3] = length >> 14;
-    let end = start + 4;
+    let end = writeVarint(key, start + 1, to - from, 3);
     for (let at = from; at < to; at++) key[end++] = message[at] ?? 0;
     return end;
   }

@@ -1,4 +1,5 @@
 // Reads the fields of a protobuf message in place, for messages that are too frequent to decode into objects.
+import { endOfVarint, INT64_BYTES_MAX, varintAt } from '../../base/varint.ts';
 
 export const VARINT = 0;
 export const FIXED64 = 1;
@@ -53,13 +54,10 @@ export class WireReader {
   }
 
   #longVarint(end: number): number {
-    const last = Math.min(end, this.at + 10);
-    let value = 0;
-    for (let factor = 1; this.at < last; factor *= 128) {
-      const byte = this.bytes[this.at++] ?? 0;
-      value += (byte & 0x7f) * factor;
-      if (byte < 0x80) return value;
-    }
-    throw new MalformedMessage(`a number before byte ${this.at} has no end`);
+    const from = this.at;
+    const to = endOfVarint(this.bytes, from, end, INT64_BYTES_MAX);
+    if (to < 0) throw new MalformedMessage(`a number at byte ${from} has no end`);
+    this.at = to;
+    return varintAt(this.bytes, from, to);
   }
 }

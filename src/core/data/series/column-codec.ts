@@ -7,6 +7,7 @@
 //
 // The reader must know how many numbers there are. Varints have the sign in their lowest bit; everything is little-endian. Snapshots hold
 // this format, and native/packed.h reads it.
+import { endOfVarint, unzigzag, varintAt, writeVarint, zigzag } from '../../base/varint.ts';
 
 const PLAIN = 255;
 const SAME = 254;
@@ -105,20 +106,14 @@ export class ColumnCursor {
 
   /** Writes an integer below 2^52 in at most 8 bytes. */
   writeInteger(integer: number): void {
-    let rest = integer < 0 ? -2 * integer - 1 : 2 * integer;
-    for (; rest >= 128; rest = Math.floor(rest / 128)) this.#bytes[this.at++] = (rest & 127) | 128;
-    this.#bytes[this.at++] = rest;
+    this.at = writeVarint(this.#bytes, this.at, zigzag(integer));
   }
 
   readInteger(): number {
-    let byte = this.#view.getUint8(this.at++);
-    const isNegative = (byte & 1) === 1;
-    let magnitude = (byte & 127) >> 1;
-    for (let factor = 64; byte >= 128; factor *= 128) {
-      byte = this.#view.getUint8(this.at++);
-      magnitude += (byte & 127) * factor;
-    }
-    return isNegative ? -magnitude - 1 : magnitude;
+    const from = this.at;
+    this.at = endOfVarint(this.#bytes, from, this.#bytes.length);
+    if (this.at < 0) throw new RangeError('an integer of a column has no end');
+    return unzigzag(varintAt(this.#bytes, from, this.at));
   }
 
   /** The usual case of `read`. It keeps its state in variables, which is twice as fast. */

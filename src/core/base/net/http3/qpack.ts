@@ -1,5 +1,6 @@
 // Headers of HTTP/3 (QPACK, RFC 9204), without the dynamic table: our settings forbid it.
 import { invalidArgument } from '../../errors.ts';
+import { endOfVarint, varintAt, varintBytes, writeVarint } from '../../varint.ts';
 import { decodeHuffman } from './huffman.ts';
 
 export type Headers = ReadonlyMap<string, string>;
@@ -30,16 +31,13 @@ export function decodeHeaders(block: Uint8Array): Headers {
   /** An integer that begins in the lowest `bits` of `first` (RFC 7541, section 5.1). */
   function integer(first: number, bits: number): number {
     const most = 2 ** bits - 1;
-    let value = first & most;
-    if (value < most) return value;
-    for (let factor = 1; ; factor *= 128) {
-      const next = byte();
-      value += (next & 0x7f) * factor;
-      // Without a limit, bytes that add nothing would make the factor infinite, and the value NaN.
-      if (value > INTEGER_MAX || factor > INTEGER_MAX)
-        throw invalidArgument('headers', 'a number in the headers is too large');
-      if (next < 0x80) return value;
-    }
+    if ((first & most) < most) return first & most;
+    const end = endOfVarint(block, at, block.length);
+    const value = most + varintAt(block, at, end);
+    if (end < 0 || value > INTEGER_MAX)
+      throw invalidArgument('headers', 'a number in the headers is cut off, or too large');
+    at = end;
+    return value;
   }
   /** The bit above the length says whether the text is Huffman-coded. */
   function text(first: number, bits: number): string {
@@ -81,10 +79,9 @@ export function encodeHeaders(headers: Readonly<Record<string, string>>): Uint8A
   const integer = (first: number, bits: number, value: number) => {
     const most = 2 ** bits - 1;
     if (value < most) return bytes.push(first | value);
-    bytes.push(first | most);
-    let left = value - most;
-    for (; left >= 128; left = Math.floor(left / 128)) bytes.push((left % 128) | 128);
-    return bytes.push(left);
+    const rest = new Uint8Array(varintBytes(value - most));
+    writeVarint(rest, 0, value - most);
+    return bytes.push(first | most, ...rest);
   };
   const text = (first: number, bits: number, value: string) => {
     integer(first, bits, value.length);

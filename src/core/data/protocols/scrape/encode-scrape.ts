@@ -3,6 +3,7 @@
 import { cached } from '../../../base/cached.ts';
 import type { Millis } from '../../../base/ids.ts';
 import { limits } from '../../../base/limits.ts';
+import { varintBytes, writeVarint } from '../../../base/varint.ts';
 import type { PromqlType } from '../../prometheus/series.ts';
 import { prometheus } from '../../proto/proto.ts';
 import { STALE } from '../../series/sample-record.ts';
@@ -165,7 +166,7 @@ class Writer {
       this.#buffer[start - 1] = length;
       return;
     }
-    const more = Math.floor((31 - Math.clz32(length)) / 7);
+    const more = varintBytes(length) - 1;
     this.#buffer.copyWithin(start + more, start, this.#at);
     this.#at = start - 1;
     this.varint(length);
@@ -173,9 +174,7 @@ class Writer {
   }
 
   varint(number: number): void {
-    let left = number;
-    for (; left >= 0x80; left = Math.floor(left / 0x80)) this.#buffer[this.#at++] = (left & 0x7f) | 0x80;
-    this.#buffer[this.#at++] = left;
+    this.#at = writeVarint(this.#buffer, this.#at, number);
   }
 
   double(value: number): void {

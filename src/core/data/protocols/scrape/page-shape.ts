@@ -1,6 +1,7 @@
 // A page without its values, and the requests that it becomes. While a target serves the same series, a scrape only compares text, and writes
 // the numbers into these requests. A shape takes a quarter of the memory of the known series, and replaces them.
 import type { Millis } from '../../../base/ids.ts';
+import { writeVarint } from '../../../base/varint.ts';
 import { each, joinBytes, SLICE, type Work } from '../../../base/work.ts';
 import { TIME_AT, TIME_END, valuePlaces } from '../request-shape.ts';
 import { ScrapeEncoder } from './encode-scrape.ts';
@@ -90,11 +91,13 @@ export class PageShape {
 
   /** Begins a scrape. Returns false if its time does not fit. */
   begin(at: Millis): boolean {
-    const digit = (n: number): number => Math.floor(at / 128 ** n) % 128;
-    this.#timeHigh = (digit(0) << 24) | (digit(1) << 16) | (digit(2) << 8) | digit(3) | 0x80808080;
-    this.#timeLow = (digit(4) << 8) | digit(5) | 0x8000;
+    const time = new Uint8Array(TIME_END - TIME_AT);
+    const end = writeVarint(time, 0, at, time.length);
+    const view = new DataView(time.buffer);
+    this.#timeHigh = view.getInt32(0);
+    this.#timeLow = view.getUint16(4);
     this.#line = 0;
-    return at < 128 ** (TIME_END - TIME_AT);
+    return end === time.length;
   }
 
   /**
