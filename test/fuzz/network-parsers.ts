@@ -323,7 +323,7 @@ export const networkParsers: readonly Parser[] = [
     'responses of other servers',
     ['HTTP/1.1 100 Go\n\nHTTP/1.1 200 OK\r\nA : b\r\n c\r\nTransfer-Encoding: chunked\r\n\r\n2;a\nhi\n0\nX: 1\n\n'],
     (text) => {
-      const repair = new ResponseRepair(100, { status: true, endOfHead: true });
+      const repair = new ResponseRepair(100);
       return [repair.take(text.slice(0, 20)), repair.take(text.slice(20)), repair.end()];
     },
   ),

@@ -54,55 +54,54 @@ test('logins, headers and the client certificate go to the server of the URL, an
   assert.equal(await get(url).finally(() => delete process.env['NODE_TLS_REJECT_UNAUTHORIZED']), ',,');
 });
 
-test('the client and checks read what browsers read', async () => {
-  const OK = 'HTTP/1.1 200 OK\r\n';
+const OK = 'HTTP/1.1 200 OK\r\n';
+const serving = async (answer: string): Promise<string> => `http://127.0.0.1:${await startRaw(answer)}`;
+const check = async (url: string, text = ''): Promise<string> =>
+  (await createNodeProbe()(parseCheck({ url, expect: { text } }) as ServiceCheck, signal)).reason;
+
+test('the client and checks read the responses that scripts write', async () => {
   for (const answer of [
     'HTTP/1.0 200 OK\nContent-Type: text/plain\n\nready',
-    '\r\nhttp/1.1  200\r\n\r\nready',
-    `${OK}X-Frame-Options : deny\r\nContent-Length : 5\r\n\r\nready and more`,
-    `${OK}no colon\r\nBad Name: 1\r\n: empty\r\nNäme: 1\r\n\r\nready`,
+    'HTTP/1.1 200\r\nContent-Length: 5\r\n\r\nready\n',
     `${OK}X-A: folded\r\n\tline\r\nX-B: \x01\x7f\r\n\r\nready`,
-    `${OK}Content-Length: 5\r\nContent-Length: 5, 5\r\n\r\nready`,
-    `${OK}Content-Length: five\r\nTransfer-Encoding: identity\r\n\r\nready`,
     `${OK}Content-Length: 2\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nready\r\n0\r\n\r\n`,
-    'HTTP/1.1 200 OK\nTransfer-Encoding: chunked\n\n2 \nre\n3;a=b\nady\n0\nX : 1\n\n',
-    'HTTP/1.1 100 Continue\n\nHTTP/1.1 200 OK\nX : 1\n\nready',
   ]) {
-    const url = `http://127.0.0.1:${await startRaw(answer)}`;
+    const url = await serving(answer);
     assert.equal(await get(url).catch(String), 'ready', answer);
-    const sent = await httpRequest({ method: 'POST', url }, { timeoutMs: 20_000 });
-    sent.close();
-    assert.equal(sent.status, 200, answer);
-    const check = parseCheck({ url, expect: { text: 'ready' } }) as ServiceCheck;
-    assert.equal((await createNodeProbe()(check, signal)).reason, '', answer);
+    assert.equal(await check(url, 'ready'), '', answer);
   }
-  for (const answer of [
-    `${OK}Content-Length: 5\r\nContent-Length: 4\r\n\r\nready`,
-    `${OK}Content-Length: 6\r\n\r\nready`,
-    `${OK}X: ${'x'.repeat(limits.http.responseHeadBytesMax)}\r\n\r\n`,
-    'ready\r\n\r\n',
-  ])
-    await assert.rejects(get(`http://127.0.0.1:${await startRaw(answer)}`), answer.slice(0, 80));
   const bare = createServer((_, response) =>
     response.writeHead(200, { 'Content-Encoding': 'deflate' }).end(deflateRawSync('ready')),
   );
   assert.equal(await get(`http://${await listen(bare)}`), 'ready');
 });
 
-test('only a check guesses a missing status, and only a sender is content with half a head', async () => {
-  const check = async (url: string) => (await createNodeProbe()(parseCheck({ url }) as ServiceCheck, signal)).reason;
-  const post = (url: string) => httpRequest({ method: 'POST', url }, { timeoutMs: 20_000 });
-  for (const answer of ['HTTP Error 503\r\n\r\n', 'httpd: fatal error\n']) {
-    const url = `http://127.0.0.1:${await startRaw(answer)}`;
-    await assert.rejects(post(url), answer);
-    assert.equal(await check(url), '');
+test('only a check repairs a broken response; the client names the fault', async () => {
+  for (const answer of [
+    '\r\nhttp/1.1  200\r\n\r\nready',
+    `${OK}no colon\r\nBad Name: 1\r\n: empty\r\nNäme: 1\r\nContent-Length : 5\r\n\r\nready and more`,
+    `${OK}Content-Length: 5\r\nContent-Length: 5, 5\r\n\r\nready`,
+    `${OK}Content-Length: five\r\nTransfer-Encoding: identity\r\n\r\nready`,
+    'HTTP/1.1 100 Continue\n\nHTTP/1.1 200 OK\nno colon\nTransfer-Encoding: chunked\n\n2 \nre\n3;a=b\nady\n0\nX : 1\n\n',
+    'HTTP Error 503\r\n\r\nready',
+  ]) {
+    const url = await serving(answer);
+    await assert.rejects(get(url), /^Error: the response is not valid HTTP: \w/, answer);
+    assert.equal(await check(url, 'ready'), '', answer);
   }
-  const cut = `http://127.0.0.1:${await startRaw('HTTP/1.1 200 OK\r\nServer: a\r\n')}`;
-  await assert.rejects(get(cut));
-  const sent = await post(cut);
-  sent.close();
-  assert.equal(sent.status, 200);
-  assert.equal(await check(cut), '');
+  const halfHead = await serving(`${OK}Server: a\r\n`);
+  await assert.rejects(get(halfHead));
+  assert.equal(await check(halfHead), '');
+});
+
+test('a response that is cut off, has two lengths or has an endless head fails', async () => {
+  for (const answer of [
+    `${OK}Content-Length: 5\r\nContent-Length: 4\r\n\r\nready`,
+    `${OK}Content-Length: 6\r\n\r\nready`,
+    `${OK}Transfer-Encoding: chunked\r\n\r\n5\r\nready\r\n`,
+    `${OK}X: ${'x'.repeat(limits.http.responseHeadBytesMax)}\r\n\r\n`,
+  ])
+    await assert.rejects(get(await serving(answer)), answer.slice(0, 80));
 });
 
 test('remote write reaches a port that fetch refuses, and keeps its connection until the server drops it', async () => {

@@ -1,9 +1,16 @@
-// One HTTP request and its response, on a connection that the caller has opened and will close. It reads what browsers read.
+// One HTTP request and its response, on a connection that the caller has opened and will close. Node.js parses the response.
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
-import { type Guesses, ResponseRepair } from '../../../core/base/net/sloppy-http.ts';
 import { http } from '../http/node-http.ts';
+
+/** Changes the bytes of a response before they are parsed. Its texts are bytes in Latin-1. */
+interface Repair {
+  /** True if all further bytes pass unchanged. */
+  readonly isDone: boolean;
+  take(bytes: string): string;
+  end(): string;
+}
 
 export interface Outgoing {
   readonly method: string;
@@ -12,8 +19,8 @@ export interface Outgoing {
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string | Uint8Array | undefined;
   readonly headBytesMax: number;
-  /** By default, it guesses no status, and the end of a head only if the status is all that counts. */
-  readonly guesses?: Guesses;
+  /** Only checks have one, because they must bear printers and routers. */
+  readonly repair?: Repair;
 }
 
 export interface Exchange {
@@ -25,16 +32,16 @@ export interface Exchange {
 export const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
 
 /** Stands between a socket and the parser of Node.js. Destroying it leaves the socket open. */
-function withRepairs(socket: Socket, repair: ResponseRepair): Duplex {
+function borrow(socket: Socket, repair: Repair | undefined): Duplex {
   function pass(bytes: Buffer): void {
     if (bytes.length > 0 && !stream.push(bytes)) socket.pause();
   }
 
   const onData = (bytes: Buffer) =>
-    pass(repair.isDone ? bytes : Buffer.from(repair.take(bytes.toString('latin1')), 'latin1'));
+    pass(repair === undefined || repair.isDone ? bytes : Buffer.from(repair.take(bytes.toString('latin1')), 'latin1'));
 
   function onEnd(): void {
-    pass(Buffer.from(repair.end(), 'latin1'));
+    if (repair !== undefined) pass(Buffer.from(repair.end(), 'latin1'));
     socket.off('close', onClose);
     stream.push(null);
   }
@@ -55,10 +62,9 @@ function withRepairs(socket: Socket, repair: ResponseRepair): Duplex {
 }
 
 /** Resolves when the head of the response has arrived. */
-export function exchange(socket: Socket, { body, headBytesMax, guesses, ...outgoing }: Outgoing): Promise<Exchange> {
-  const repair = new ResponseRepair(headBytesMax, guesses ?? { status: false, endOfHead: outgoing.method !== 'GET' });
+export function exchange(socket: Socket, { body, headBytesMax, repair, ...outgoing }: Outgoing): Promise<Exchange> {
   return new Promise((resolve, reject) => {
-    const stream = withRepairs(socket, repair);
+    const stream = borrow(socket, repair);
     // The lenient parser is harmless here, because each request has its own, and no response is passed on.
     const parsing = { insecureHTTPParser: true, maxHeaderSize: headBytesMax };
     const request = http.request({ ...outgoing, ...parsing, setHost: false, createConnection: () => stream as Socket });

@@ -5,6 +5,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import { cached } from '../../../core/base/cached.ts';
+import { describeError, systemCode } from '../../../core/base/errors.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { toUrl } from '../../../core/base/net/url.ts';
@@ -195,7 +196,10 @@ export async function httpRequest(request: HttpRequest, options: HttpOptions): P
 
   function failed(error: unknown): never {
     close();
-    throw signal.aborted ? signal.reason : error;
+    if (signal.aborted) throw signal.reason;
+    if (!/^HPE_/.test(systemCode(error))) throw error;
+    const fault = describeError(error).replace('Parse Error: ', '');
+    throw new Error(`the response is not valid HTTP: ${fault}`, { cause: error });
   }
 
   function pause(): () => void {

@@ -2,6 +2,7 @@
 import { canonicalHost } from '../../../core/features/checks/addresses.ts';
 import { expectsStatus } from '../../../core/features/checks/expect.ts';
 import { type ProbeInput, statusReason } from '../../../core/features/checks/probe.ts';
+import { ResponseRepair } from '../../../core/base/net/sloppy-http.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { HOST_LENGTH_MAX, parseUrl, toUrl } from '../../../core/base/net/url.ts';
 import { exchange, REDIRECTS } from '../outgoing/exchange.ts';
@@ -66,7 +67,7 @@ export async function probeHttp(run: Run, network: Network, tls: TlsSettings, in
     run.enter('wait');
     const { response } = await exchange(socket, {
       ...{ method, path: url.pathname + url.search, headBytesMax: limits.checks.headerBytesMax },
-      guesses: { status: true, endOfHead: true, noOldChunks: true },
+      repair: new ResponseRepair(limits.checks.headerBytesMax),
       headers: withBody({ host, ...HEADERS, ...own, ...cookie }, body),
       // With a string, Node.js would write the headers in UTF-8, too, and so change the bytes of cookies.
       body: body === '' ? undefined : Buffer.from(body),

@@ -1,4 +1,4 @@
-// Repairs an HTTP response on its way to the parser. Printers, routers and small devices write heads and chunks that browsers read, but Node.js
+// Repairs the response to a check on its way to the parser. Printers, routers and small devices write heads and chunks that browsers read, but Node.js
 // refuses even with its lenient parser. What cannot be repaired passes unchanged, so that the parser names the fault.
 
 /** Browsers skip up to four bytes before `HTTP`. */
@@ -34,21 +34,12 @@ function headersIn(lines: string, mayHaveChunks: boolean): string[] {
   ];
 }
 
-/** What a reader may make up as browsers do. Whoever would lose data by a wrong guess must not. */
-export interface Guesses {
-  /** A missing status is 200. */
-  readonly status: boolean;
-  /** A server that hangs up in place of the empty line after its headers has sent an empty body. */
-  readonly endOfHead: boolean;
-  /** A response in HTTP/1.0 has no chunks, whatever its headers say. */
-  readonly noOldChunks?: boolean;
-}
-
-function repairedHead(head: string, guesses: Guesses): string {
+/** As in browsers, a missing status is 200, and a response in HTTP/1.0 has no chunks, whatever its headers say. */
+function repairedHead(head: string): string {
   const [line, version = '', status, reason = ''] = STATUS_LINE.exec(head) ?? [];
-  if (line === undefined || (status === '' && !guesses.status)) return head;
+  if (line === undefined) return head;
   const minor = /^\/(?:1\.[1-9]|[2-9])/.test(version) ? 1 : 0;
-  const headers = headersIn(head.slice(line.length), minor === 1 || guesses.noOldChunks !== true);
+  const headers = headersIn(head.slice(line.length), minor === 1);
   const lines = [`HTTP/1.${minor} ${status || 200} ${printable(reason).trim()}`, ...headers];
   return `${lines.join('\r\n')}\r\n\r\n`;
 }
@@ -60,11 +51,9 @@ export class ResponseRepair {
   private held = '';
   private chunkLeft = 0;
   private readonly heldMax: number;
-  private readonly guesses: Guesses;
 
-  constructor(headBytesMax: number, guesses: Guesses) {
+  constructor(headBytesMax: number) {
     this.heldMax = headBytesMax;
-    this.guesses = guesses;
   }
 
   /** True if all further bytes pass unchanged. */
@@ -76,7 +65,9 @@ export class ResponseRepair {
   take(bytes: string): string {
     const text = this.held + bytes;
     // The end of a head may begin in the bytes that were searched before.
-    let [at, from, repaired] = [0, Math.max(0, this.held.length - 2), ''];
+    let from = Math.max(0, this.held.length - 2);
+    let at = 0;
+    let repaired = '';
     while (at < text.length && this.part !== 'rest') {
       const end = this.endOfPiece(text, at, from);
       if (end === 0) break;
@@ -89,11 +80,11 @@ export class ResponseRepair {
     return this.part === 'rest' ? repaired + this.end() : repaired;
   }
 
-  /** Returns the bytes that were held back. */
+  /** Returns the bytes that were held back. A server that hangs up in place of the empty line after its headers has sent an empty body. */
   end(): string {
     const { held, part } = this;
     this.held = '';
-    return part === 'head' && this.guesses.endOfHead && held.endsWith('\n') ? repairedHead(held, this.guesses) : held;
+    return part === 'head' && held.endsWith('\n') ? repairedHead(held) : held;
   }
 
   /** The end of the head, the data or the line that begins at `at`; 0 if it has not arrived. */
@@ -111,7 +102,7 @@ export class ResponseRepair {
       return piece;
     }
     if (this.part === 'head') {
-      const head = repairedHead(piece, this.guesses);
+      const head = repairedHead(piece);
       if (!INFORMATIONAL.test(head)) this.part = head.endsWith(`\n${CHUNKED}\r\n\r\n`) ? 'chunks' : 'rest';
       return head;
     }
