@@ -113,11 +113,6 @@ test('charsets', () => {
   const [russian, koi] = [{ text: 'да' }, '\xc4\xc1'];
   return compare({
     'Latin-1 with a euro': [ok('Content-Type: text/html; charset="ISO-8859-1"', latin), german],
-    'none declared': [ok('', latin), german],
-    'none declared, in Japanese': [
-      ok('', '\x82\xb1\x82\xf1\x82\xc9\x82\xbf\x82\xcd'.repeat(9)),
-      { text: 'こんにちは' },
-    ],
     'an unknown one in the header': [
       ok('Content-Type: text/html; charset=none', `<meta charset=koi8-r>${koi}`),
       russian,

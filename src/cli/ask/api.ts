@@ -1,5 +1,4 @@
 // `vedette api`: one request to the HTTP API of a broker. On a server, it needs no address, certificate or token, as curl does.
-import { text } from 'node:stream/consumers';
 import type { Json } from '../../actors/base/api/table/json.ts';
 import type { Method } from '../../actors/base/api/table/routes.ts';
 import { describeError, invalidArgument } from '../../core/base/errors.ts';
@@ -9,6 +8,7 @@ import { parseUrl } from '../../core/base/net/url.ts';
 import { brokersFlag } from '../common/ask-cluster.ts';
 import { createAskAny, listBrokers } from '../common/ask-brokers.ts';
 import { adminCredentialsOf, credentialFlags } from '../common/connect.ts';
+import { readTextFile } from '../common/files/read-file.ts';
 import type { Command, Values } from '../common/flags.ts';
 import { jsonLine } from '../common/print/printable.ts';
 import { hint } from '../common/process/process.ts';
@@ -27,12 +27,12 @@ export const apiCommand: Command = {
   run: runApi,
 };
 
-async function bodyOf(word: string | undefined): Promise<unknown> {
+function bodyOf(word: string | undefined): unknown {
   if (word === undefined) return undefined;
-  const written = word === '-' ? await text(process.stdin) : word;
+  const written = word === '-' ? readTextFile(word) : word;
   if (written.length > limits.requests.fileBytesMax) throw invalidArgument('words', 'the body is too large');
   try {
-    return JSON.parse(written.replace(/^\uFEFF/, ''));
+    return JSON.parse(written);
   } catch (error) {
     throw invalidArgument('words', `the body is not JSON: ${describeError(error)}`);
   }
@@ -45,7 +45,7 @@ async function runApi(values: Values): Promise<number> {
   const url = /^\/(?!\/)/.test(written) ? parseUrl(written, 'http://broker') : null;
   if (url === null || extra !== undefined || (method === 'GET' && json !== undefined))
     throw invalidArgument('words', "use: vedette api /api/v1/hosts, or vedette api PUT PATH '{…}'");
-  const change = method === 'GET' ? undefined : { method, body: await bodyOf(json) };
+  const change = method === 'GET' ? undefined : { method, body: bodyOf(json) };
   const credentials = adminCredentialsOf(values);
   const brokers = await listBrokers(parseAddresses(values.text('brokers'), 'brokers'), credentials);
   const addresses = brokers.flatMap(({ state, httpAddress }) => (state === 'up' && httpAddress) || []);

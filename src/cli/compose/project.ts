@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
+import { readUserFile } from '../../actors/base/stores/user-file.ts';
 import { invalidArgument } from '../../core/base/errors.ts';
 import { limits } from '../../core/base/limits.ts';
 import { type Json, listOf, objectOf, objectsOf, textOf } from '../../core/base/text/loose-json.ts';
@@ -82,7 +83,8 @@ const wordsIn = (text: string): string[] => text.split(/[\s"']+/).filter((word) 
 /** What the last stage of a Dockerfile says. */
 function readBuild({ context, dockerfile, dockerfile_inline: inline }: Json) {
   const path = resolve(textOf(context), textOf(dockerfile) || 'Dockerfile');
-  const text = textOf(inline) || (context !== undefined && existsSync(path) ? readFileSync(path, 'utf8') : '');
+  const text =
+    textOf(inline) || (context !== undefined && existsSync(path) ? readUserFile(path, { keepsWrongBytes: true }) : '');
   let built = { image: '', user: '', folder: '/', words: [] as string[], mounts: [] as ServiceMount[] };
   for (const line of text.replace(/\\\s*\n/g, ' ').split('\n')) {
     const [word = '', ...all] = wordsIn(line.replace(/\[\s*"|"\s*[,\]]/g, ' '));

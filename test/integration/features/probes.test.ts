@@ -98,6 +98,23 @@ test('the text is found across pieces, in compressed bodies and in other charset
     assert.equal(await verdict(`${site}/damaged?${encoding}`, text('Köln')), 'compressed body is damaged');
 });
 
+test('the charset of a page is never guessed, and a text that cannot be searched says so', async () => {
+  const ofPage = async (page: Buffer, expect: object) => {
+    const answer = Buffer.concat([Buffer.from('HTTP/1.0 200 OK\r\n\r\n'), page]);
+    const port = await startTalking((socket) => socket.once('data', () => socket.end(answer)));
+    return verdict(`http://127.0.0.1:${port}`, { expect });
+  };
+  const latin = Buffer.from('ready in Köln, for 5 \x80', 'latin1');
+  const unreadable = 'page is not UTF-8 and declares no charset, so only ASCII text can be searched';
+  assert.equal(await ofPage(latin, { text: 'ready', absent: 'error' }), 'up');
+  assert.equal(await ofPage(latin, { text: 'Köln' }), unreadable);
+  assert.equal(await ofPage(latin, { absent: 'Störung' }), unreadable);
+  assert.equal(await ofPage(latin, { text: 'done', absent: 'Störung' }), 'expected text not found');
+  assert.equal(await ofPage(Buffer.from('K\ufffdln'), { absent: 'Störung' }), 'up');
+  const lateTag = Buffer.from(`${' '.repeat(5_000)}<meta charset=latin1>`);
+  assert.equal(await ofPage(Buffer.concat([latin, lateTag]), { text: 'Köln, for 5 €', absent: 'Störung' }), 'up');
+});
+
 test('a body is read up to a limit, and the reason says so', async () => {
   assert.equal(await verdict(`${site}/endless`), 'up');
   for (const path of ['endless', 'bomb'])

@@ -43,7 +43,6 @@ const WAYS: Readonly<Record<string, (text: string) => Buffer>> = {
   'BOM and CRLF': (text) => Buffer.from(`\ufeff${windows(text)}`),
   CR: (text) => Buffer.from(text.replaceAll('\n', '\r')),
   'UTF-16': (text) => Buffer.from(`\ufeff${windows(text)}`, 'utf16le'),
-  'UTF-16 without a mark': (text) => Buffer.from(text, 'utf16le'),
   'UTF-16, big-endian': (text) => Buffer.from(`\ufeff${text}`, 'utf16le').swap16(),
 };
 
@@ -100,6 +99,9 @@ test('a file that cannot be read is refused in one line with the cause', async (
   assert.equal(config(Buffer.from('# Büro\nhost-id: a\n', 'latin1')).text('host-id'), 'a');
   assert.match(await refusal(() => config(Buffer.from('host-id: büro\n', 'latin1'))), /host-id is not UTF-8/);
   assert.match(await refusal(() => config(Buffer.from([0x1f, 0x8b, 8, 0, 0]))), /not a text file/);
+  assert.match(await refusal(() => config(Buffer.from('host-id: a\n', 'utf16le'))), /:1: .*without a byte order mark/);
+  const appended = Buffer.concat([Buffer.from('host-id: a\n'), Buffer.from('data: b\n', 'utf16le')]);
+  assert.match(await refusal(() => config(appended)), /:2: .*UTF-16.*save the file as UTF-8/);
   assert.match(await refusal(() => config('```yaml\nhost-id: a\n```\n')), /line 1: .*Markdown/);
   assert.match(await refusal(() => config('host-id:\u00a0a\ndata: b\n')), /line 1: .*non-breaking space/);
   assert.match(await refusal(() => config('data: b\nhost-id：a\n')), /line 2: .*full-width colon/);

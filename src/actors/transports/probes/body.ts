@@ -7,7 +7,7 @@ import { decompress } from '../outgoing/decompress.ts';
 import { pageEndOf, type PageState } from './page-end.ts';
 import { Down } from './reasons.ts';
 import type { Run } from './run.ts';
-import { createSearch } from './text-search.ts';
+import { createSearch, type TextSearch } from './text-search.ts';
 
 const { bodyBytesMax, streamMs } = limits.checks;
 
@@ -19,6 +19,14 @@ function isFlowing(steps: ReadonlySet<number>): boolean {
   const [first = 0] = steps;
   const length = performance.now() / STEP_MS - first;
   return new Set([...steps].map((step) => Math.min(2, Math.floor((3 * (step - first)) / length)))).size === 3;
+}
+
+/** In a page that cannot be read, a text that is not ASCII is neither there nor absent. */
+function searchProblem({ found, isUnreadable }: TextSearch, expect: Expect): string {
+  const isInDoubt = (text: string) => isUnreadable() && !found.has(text) && /\P{ASCII}/u.test(text);
+  const problem = textProblem(expect, (text) => found.has(text) || (text === expect.text && isInDoubt(text)));
+  if (problem !== '' || ![expect.text, expect.absent].some(isInDoubt)) return problem;
+  return 'page is not UTF-8 and declares no charset, so only ASCII text can be searched';
 }
 
 export async function judgeBody(run: Run, response: IncomingMessage, expect: Expect): Promise<void> {
@@ -45,10 +53,10 @@ export async function judgeBody(run: Run, response: IncomingMessage, expect: Exp
   }
 
   function take(piece: Buffer): void {
-    const found = search(piece.subarray(0, bodyBytesMax - bytes));
+    search.take(piece.subarray(0, bodyBytesMax - bytes));
     bytes += piece.length;
-    problem = textProblem(expect, (text) => found.has(text));
-    if (found.has(expect.absent)) throw new Down(problem);
+    problem = searchProblem(search, expect);
+    if (search.found.has(expect.absent)) throw new Down(problem);
     if (!mayBeEndless) return;
     if (piece.length > 0) steps.add(Math.floor(performance.now() / STEP_MS));
     const page: PageState = pageEnd?.(piece) ?? 'whole';

@@ -1,53 +1,60 @@
-// Looks for texts in a body of any charset. It keeps only as much as a match across two pieces needs.
-import { TextDecoder } from 'node:util';
+// Looks for texts in a body, in the charset that it declares. It keeps only as much as a match across two pieces needs.
+import { charsetsIn, declaredCharset } from '../../../core/base/text/decode-text.ts';
 
-/** A page must name its charset within these bytes. */
-const HEAD_BYTES = 1_024;
-/** Browsers guess the charset of a page that names none and is not UTF-8. A search can try the usual ones instead. */
-const GUESSES = ['windows-1252', 'windows-1250', 'windows-1251', 'shift_jis', 'euc-jp', 'gbk', 'big5', 'euc-kr'];
-const CHARSET = /(?:charset|encoding)\s*=\s*["']?([\w-]+)/gi;
+/** A tag must name the charset within these bytes. HTML allows 1,024, but many pages have scripts before it. */
+const HEAD_BYTES = 8_192;
 
-function charsetsIn(text: string): string[] {
-  return [...text.matchAll(CHARSET)].flatMap(([, label]) => {
-    try {
-      return new TextDecoder(label).encoding;
-    } catch {
-      return [];
-    }
-  });
+export interface TextSearch {
+  /** The texts that have occurred so far. */
+  readonly found: ReadonlySet<string>;
+  take(piece: Buffer): void;
+  /** True if the body declares no charset and is not UTF-8. Then only its ASCII characters can be read. */
+  isUnreadable(): boolean;
 }
 
-function declaredCharset(contentType: string, head: Buffer): string | undefined {
-  const mark = { fffe: 'utf-16le', feff: 'utf-16be', efbb: 'utf-8' }[head.toString('hex', 0, 2)];
-  const source = head.toString('latin1', 0, HEAD_BYTES).replace(/<!--.*?-->/gs, '');
-  const tags = [source.match(/<meta[^>]*>/gi), source.match(/^<\?xml[^>]*>/)].flat().join();
+function charsetOfTags(head: Buffer): string | undefined {
+  const source = head.toString('latin1', 0, HEAD_BYTES).replace(/<!--.*?(?:-->|$)/gs, '');
+  const tags = source.match(/<meta[^<>]*>|^<\?xml[^<>]*>/gi) ?? [];
   // A tag that can be read as ASCII is wrong about UTF-16.
-  return mark ?? charsetsIn(contentType).at(-1) ?? charsetsIn(tags).find((name) => !name.startsWith('utf-16'));
+  return charsetsIn(tags.join()).find((name) => !name.startsWith('utf-16'));
 }
 
-/** Returns a function that takes the next piece, and returns the texts that have occurred so far. */
-export function createSearch(texts: readonly string[], contentType: string): (piece: Buffer) => ReadonlySet<string> {
+export function createSearch(texts: readonly string[], contentType: string): TextSearch {
   const found = new Set<string>();
   const overlap = Math.max(0, ...texts.map(({ length }) => length));
-  const guesses = /\P{ASCII}/u.test(texts.join()) ? GUESSES : [];
-  let readers: { readonly decoder: TextDecoder; tail: string }[] = [];
   let head: Buffer = Buffer.alloc(0);
-  let isMisread = false;
-  return (piece) => {
-    if (found.size === texts.length) return found;
-    let bytes = piece;
-    // A stream may never fill the head, so the search begins again with each piece of it.
-    if (head.length < HEAD_BYTES) {
-      head = bytes = Buffer.concat([head, piece]);
-      const charsets = [declaredCharset(contentType, head) ?? ['utf-8', ...guesses]].flat();
-      readers = charsets.map((charset) => ({ decoder: new TextDecoder(charset), tail: '' }));
-    }
-    for (const [at, reader] of readers.entries()) {
-      const searched = reader.tail + reader.decoder.decode(bytes, { stream: true });
-      reader.tail = searched.slice(-overlap);
-      if (at === 0) isMisread ||= searched.includes('\uFFFD');
-      if (at === 0 || isMisread) for (const text of texts) if (searched.includes(text)) found.add(text);
-    }
-    return found;
+  let charset: string | undefined;
+  let decoder = new TextDecoder();
+  const strict = new TextDecoder('utf-8', { fatal: true });
+  let isUtf8 = true;
+  let tail = '';
+
+  /** A stream may never fill the head, so the search does not wait for it. It begins again when the charset changes. */
+  function toSearch(piece: Buffer): Buffer {
+    if (head.length >= HEAD_BYTES) return piece;
+    head = Buffer.concat([head, piece]);
+    const declared = declaredCharset(head, contentType) ?? charsetOfTags(head);
+    if (declared === charset) return piece;
+    charset = declared;
+    decoder = new TextDecoder(charset);
+    tail = '';
+    return head;
+  }
+
+  return {
+    found,
+    isUnreadable: () => charset === undefined && !isUtf8,
+    take(piece) {
+      if (found.size === texts.length) return;
+      const bytes = toSearch(piece);
+      const searched = tail + decoder.decode(bytes, { stream: true });
+      tail = searched.slice(-overlap);
+      for (const text of texts) if (searched.includes(text)) found.add(text);
+      try {
+        if (charset === undefined && isUtf8) strict.decode(piece, { stream: true });
+      } catch {
+        isUtf8 = false;
+      }
+    },
   };
 }
