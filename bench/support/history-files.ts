@@ -19,7 +19,7 @@ export interface FoundFile extends HistoryFile {
   readonly bytes: number;
 }
 
-/** The blocks below a directory. A copy in Parquet does not count. */
+/** The blocks below a directory. */
 export function historyFiles(directory: string): FoundFile[] {
   return readdirSync(directory, { withFileTypes: true }).flatMap((entry): FoundFile | FoundFile[] => {
     const path = join(directory, entry.name);

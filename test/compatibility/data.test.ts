@@ -39,6 +39,13 @@ function limitedTo(expected: unknown, actual: unknown): unknown {
 const assertHas = (actual: unknown, expected: unknown) => assert.deepEqual(limitedTo(expected, actual), expected);
 const hostsIn = (documents: stage.Contents['documents']) => Object.keys(documents['hosts'] as object).sort();
 
+/** The blocks have a mark that replaces 840 by -1 (`replacementAt`). Up to 0.6.0, only PromQL applied it. */
+function withReplacement(row: unknown): unknown {
+  const { host, metric, labels, sum } = row as { host: string; metric: string; labels: string; sum: number };
+  const isReplaced = host === 'app-1:9100' && metric === 'fixture_requests_total' && labels.includes('"job":"app"');
+  return isReplaced ? { ...(row as object), sum: sum - 841 } : row;
+}
+
 /** By the text of the scenario file, because releases have the same one. */
 const verdicts = new Map<string, string>();
 
@@ -107,7 +114,8 @@ for (const [index, release] of RELEASES.entries()) {
   });
 
   test(`SQL reads the history of ${release}`, async () => {
-    assertHas(await stage.sqlRows(stage.at(THIS_CHECKOUT, NOW), stage.unpack(file('broker.tar.gz'))), contents.sql);
+    const rows = await stage.sqlRows(stage.at(THIS_CHECKOUT, NOW), stage.unpack(file('broker.tar.gz')));
+    assertHas(rows, ['0.4.0', '0.5.0', '0.6.0'].includes(release) ? contents.sql.map(withReplacement) : contents.sql);
   });
 
   if (contents.onCall !== undefined)

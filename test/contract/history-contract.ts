@@ -266,12 +266,12 @@ async function takesCorrections({ store }: HistoryUnderTest): Promise<void> {
     return [...groups.map(({ key, cells }) => `${key?.join()} ${cells[1]}`).sort(), rows.columns[0]?.values.at(-1)];
   }
   await store.store(0, { first: 1, last: 1 }, oneChunk(both(0, 7)));
-  assert.equal(await seen(both(30, 8)), ['a 8', 'b 7', 8]);
+  assert.equal(await seen(both(30, 8)), ['a 8', 'b 8', 8]);
   await store.store(0, { first: 2, last: 2 }, oneChunk(both(30, 8)));
   await store.store(0, { first: 3, last: 3 }, oneChunk(both(0, 9)));
-  assert.equal(await seen([]), ['a 9', 'b 7', 9]);
+  assert.equal(await seen([]), ['a 9', 'b 9', 9]);
   await store.tidy(START + 30 * HOUR);
-  assert.equal(await seen([]), ['a 9', 'b 7', 9]);
+  assert.equal(await seen([]), ['a 9', 'b 9', 9]);
 }
 
 /** Creates the suite; call `.run()` on it. */
@@ -444,7 +444,7 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
     for (const fn of ['count', 'sum']) await matches(again, queryFor({ fn: parseFunction(fn) }), all);
   });
 
-  check('a derived series takes its later value, and any other keeps its first one', takesCorrections);
+  check('aggregates and rows take the later value, also that of a derived series', takesCorrections);
 
   check('merging files changes no answer', async (tested) => {
     const { store } = tested;
@@ -570,23 +570,26 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
     await checkAll(await tested.reopen());
   });
 
-  check('of two values for one time, PromQL gets the later one, and aggregates count one', async ({ store }) => {
-    const parts = [
-      recordOf('a', UP, [0, 1], [1, 1], [2, STALE], [3, 1], [9, 1]),
-      // The same series, although its kind has changed.
-      recordOf('a', { ...UP, kind: 'counter' }, [0, 2.5], [1, Number.NaN], [2, 2], [3, 2], [5, 2]),
-      ...Array.from({ length: 6 }, (_, at) => recordOf('a', UP, [3, 6 - at])),
-    ];
-    for (const [at, record] of parts.entries())
-      await store.store(0, { first: at + 1, last: at + 1 }, oneChunk([record]));
-    for (const _ of ['apart', 'merged']) {
-      const recent = [recordOf('a', UP, [9, 8]), recordOf('a', UP, [9, 9])];
-      assert.equal(await selected(store, { recent }), ['a up 0=2.5 1=NaN 2=2 3=1 5=2 9=9']);
-      const query = { ...queryFor({ fn: parseFunction('count'), metrics: ['up'] }), recent };
-      assert.is(finish(merge(query.request, [await store.reduce(query, AT_ONCE)])).groups[0]?.values[0], 6);
-      await store.tidy(START + HOUR);
-    }
-  });
+  check(
+    'of two values for one time, PromQL gets the later one, and aggregates count it unless it is NaN',
+    async ({ store }) => {
+      const parts = [
+        recordOf('a', UP, [0, 1], [1, 1], [2, STALE], [3, 1], [9, 1]),
+        // The same series, although its kind has changed.
+        recordOf('a', { ...UP, kind: 'counter' }, [0, 2.5], [1, Number.NaN], [2, 2], [3, 2], [5, 2]),
+        ...Array.from({ length: 6 }, (_, at) => recordOf('a', UP, [3, 6 - at])),
+      ];
+      for (const [at, record] of parts.entries())
+        await store.store(0, { first: at + 1, last: at + 1 }, oneChunk([record]));
+      for (const _ of ['apart', 'merged']) {
+        const recent = [recordOf('a', UP, [9, 8]), recordOf('a', UP, [9, 9])];
+        assert.equal(await selected(store, { recent }), ['a up 0=2.5 1=NaN 2=2 3=1 5=2 9=9']);
+        const query = { ...queryFor({ fn: parseFunction('count'), metrics: ['up'] }), recent };
+        assert.is(finish(merge(query.request, [await store.reduce(query, AT_ONCE)])).groups[0]?.values[0], 5);
+        await store.tidy(START + HOUR);
+      }
+    },
+  );
 
   checkRollups(check);
 

@@ -49,7 +49,7 @@ export async function installAndRun(source: string): Promise<void> {
     const script = /<script[^>]* src="([^"]+)"/.exec(page)?.[1];
     assert.ok(script !== undefined, page);
     assert.equal((await fetch(new URL(script, cluster.url))).status, 200);
-    // This loads DuckDB, which a broker needs only for Parquet.
+    // This loads DuckDB, which no running broker needs.
     const sql = run(folder, 'node_modules/.bin/vedette', 'sql', 'select 1 as one', '--json', '--data', cluster.data);
     assert.deepEqual(JSON.parse(sql), { one: 1 });
   } finally {

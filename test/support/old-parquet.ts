@@ -53,7 +53,7 @@ export const openBlockWriter = (): HistoryStore =>
 /** Writes the Parquet file of a level for the two blocks of a part, and returns its path. */
 async function writeParquet(folder: string, level: HistoryLevel, blocks: readonly Block[]): Promise<string> {
   mkdirSync(folder, { recursive: true });
-  const { checksum } = await exporter.copy(level, blocks, `${folder}/draft`);
+  const { checksum } = await exporter.copy(level, blocks, `${folder}/draft`, []);
   const { name } = historyFile({ ...(blocks[0] as HistoryFile), checksum, format: 'parquet' });
   renameSync(`${folder}/draft`, `${folder}/${name}`);
   return `${folder}/${name}`;

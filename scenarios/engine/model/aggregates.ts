@@ -2,7 +2,7 @@
 import { cached } from '../../../src/core/base/cached.ts';
 import type { Millis } from '../../../src/core/base/ids.ts';
 import { type Expected, UNKNOWN } from './cells.ts';
-import { isKnown, isNumber, type Sample, type Series } from './model.ts';
+import { isLastKnown, isNumber, type Sample, type Series } from './model.ts';
 
 /** Both ends are inclusive. */
 export interface Range {
@@ -16,7 +16,7 @@ export const measuredIn = ({ samples }: Series, { startMs, endMs }: Range): Samp
 /** @param moment the answer covers everything that was acknowledged by then. */
 export function cellOf(sample: Sample, moment: Millis): Expected {
   const { value, values, storedAt } = sample;
-  if (isKnown(sample, moment) && isNumber(value)) return value;
+  if (isLastKnown(sample, moment) && isNumber(value)) return value;
   return (got) => (got === undefined ? storedAt > moment || !values.every(isNumber) : values.includes(got));
 }
 
@@ -104,7 +104,9 @@ export function aggregate(
   const values = new Map<Millis, Expected>();
   for (const [step, runs] of steps) {
     const used = [...allOf(runs), ...runs.flatMap(({ before }) => before ?? [])];
-    const value = used.every((sample) => isKnown(sample, moment)) ? FUNCTIONS[fn](runs) : UNKNOWN;
+    const value = used.every((sample) => isLastKnown(sample, moment) && isNumber(sample.value))
+      ? FUNCTIONS[fn](runs)
+      : UNKNOWN;
     if (!Number.isNaN(value)) values.set(step, value);
   }
   return values;

@@ -72,10 +72,6 @@ export const isNumber = (value: Value): value is number => value !== 'stale' && 
 /** True if an answer that covers everything acknowledged by this moment has the last value of the sample. */
 export const isLastKnown = ({ ackedAt, isRace }: Sample, moment: Millis): boolean => ackedAt <= moment && !isRace;
 
-/** The same for rows and aggregates, which may keep an earlier value (docs/history.md). */
-export const isKnown = ({ ackedAt, values }: Sample, moment: Millis): boolean =>
-  ackedAt <= moment && values.length === 1;
-
 export function createModel(clock: Clock): Model {
   const series = new Map<string, Series>();
   const byName = new WeakMap<SeriesName, Series>();

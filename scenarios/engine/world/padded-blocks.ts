@@ -31,8 +31,8 @@ export function withPaddedBlocks(engine: HistoryEngine, disk: Disk): HistoryEngi
       values.set(part, before + valuesIn(rows));
       return engine.add(part, chunk, rows);
     },
-    async write(part, target, stored) {
-      const written = await engine.write(part, target, stored);
+    async write(part, target, stored, around) {
+      const written = await engine.write(part, target, stored, around);
       if (written === null) return null;
       const { raw, minute } = written;
       const factor = (8 * (values.get(part.name) ?? 0)) / (raw.bytes + minute.bytes);

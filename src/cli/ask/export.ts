@@ -3,6 +3,7 @@ import { existsSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve, sep } from 'node:path';
 import { listFiles } from '../../actors/storage/history/files/listed-files.ts';
 import {
+  correctedJobs,
   type ExportJob,
   exportedIn,
   exportFile,
@@ -93,7 +94,8 @@ async function exportAll(
         job,
       );
     const all = shards.flatMap((shard) => jobsOf(shard, target));
-    const jobs = all.filter((job) => !isDone(job));
+    const fresh = all.filter((job) => !isDone(job));
+    const jobs = [...(await correctedJobs(ports, all.filter(isDone), fresh)), ...fresh];
     if (round === 0) report.skipped = all.length - jobs.length;
     for (const { path } of shards.flatMap(({ raw, minute }) => [...raw.missing, ...minute.missing])) damaged.add(path);
     for (const [at, job] of jobs.entries()) {
@@ -102,7 +104,7 @@ async function exportAll(
         report.bytes += await exportFile(ports, job);
         report.written++;
       } catch (error) {
-        if (!job.blocks.every(isListed)) hasChanged = true;
+        if (![...job.blocks, ...job.near()].every(isListed)) hasChanged = true;
         else if (hasCode(error, 'DATA_LOSS')) damaged.add(error.field ?? error.message);
         else throw error;
       }

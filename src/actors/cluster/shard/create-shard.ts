@@ -195,12 +195,12 @@ export function createShard(ports: ShardPorts): Shard {
       rowsApplied += rows.timestamps.length;
       samplesApplied += rows.packed.length / 8;
     }
+    series.noteOthers(decoded.rows, decoded.imported ?? []);
     for (const record of decoded.samples) {
       series.add(record);
       rowsApplied++;
       samplesApplied += record.values.length;
     }
-    for (const record of decoded.imported ?? []) series.noteImported(record);
     meter.add(samplesApplied - samplesBefore, decoded.stampMs);
     hostStates.stored(decoded.rows);
     hostStates.storedSamples(decoded.samples);

@@ -1,5 +1,5 @@
 // Joins the samples that a series has in memory. Of two samples with the same time, the one that was written later counts: the store wins
-// over rows.
+// over rows, and takes the value of a later row.
 import type { Samples } from '../../../core/data/promql/samples.ts';
 import { endsOf } from '../../../core/data/promql/staleness.ts';
 import { isMeasured, STALE } from '../../../core/data/series/sample-record.ts';

@@ -6,7 +6,7 @@ import { hostMetrics } from '../../../core/data/model/host-metrics.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { identityOf, labelsOf } from '../../../core/data/prometheus/selector.ts';
-import { between } from '../../../core/data/series/sorted-samples.ts';
+import { between, filtered, type TimesAndValues } from '../../../core/data/series/sorted-samples.ts';
 import { each, type Work } from '../../../core/base/work.ts';
 import { type Pace, runPaced } from '../../../streams/run-work.ts';
 import type { HistorySamples } from '../../storage/history/history-store.ts';
@@ -41,6 +41,8 @@ export async function readSamples(
 interface Unjoined {
   readonly host: FoundHost;
   readonly range: TimeRange;
+  /** An import may have replaced values of this range, and only the files and the log know of it. */
+  readonly superseded: TimeRange;
   readonly rows: Map<string, SeriesParts>;
   readonly stored: Map<string, StoredSeries>;
 }
@@ -50,6 +52,9 @@ function allHostsOf({ shard, inMemory, selection }: ShardRead): FoundHost[] {
   const known = new Set(inMemory.map(({ id }) => id));
   return [...inMemory, ...selection.hosts.flatMap(({ host }) => (known.has(host) ? [] : foundHost(shard, host)))];
 }
+
+const outside = (samples: TimesAndValues, { startMs, endMs }: TimeRange): TimesAndValues =>
+  (samples.times[0] ?? endMs) > endMs ? samples : filtered(samples, (_, time) => time < startMs || time > endMs);
 
 class SampleRead {
   missingThroughMs: Millis | null = null;
@@ -157,8 +162,11 @@ class SampleRead {
         const host: FoundHost = left.get(id) ?? foundHost(shard, id);
         left.delete(id);
         // The ends of a series that came as rows are guessed from its rows, so those are all read.
-        const needsAll = found.missingThroughMs() !== null || host.isWindowed;
-        current = await runPaced(this.#unjoined(host, needsAll ? this.#range : rest), this.#pace);
+        const isWhole = found.missingThroughMs() === null;
+        const range = isWhole && !host.isWindowed ? rest : this.#range;
+        const floor = (isWhole ? host.inStore?.floor : null) ?? Number.NEGATIVE_INFINITY;
+        const superseded = { startMs: selection.startMs, endMs: Math.min(floor, selection.endMs) };
+        current = await runPaced(this.#unjoined(host, range, superseded), this.#pace);
       }
       yield await runPaced(this.#join(batch, current), this.#pace);
     }
@@ -173,8 +181,8 @@ class SampleRead {
     this.missingThroughMs = later(this.missingThroughMs, this.#inRange(found.missingThroughMs()));
   }
 
-  *#unjoined(host: FoundHost, range: TimeRange): Work<Unjoined> {
-    const all: Unjoined = { host, range, rows: new Map(), stored: new Map() };
+  *#unjoined(host: FoundHost, range: TimeRange, superseded: TimeRange): Work<Unjoined> {
+    const all: Unjoined = { host, range, superseded, rows: new Map(), stored: new Map() };
     if (range.startMs > range.endMs) return all;
     yield* each(host.stored, 10, (series) => all.stored.set(identityOf(series.indexed.definition), series));
     for (const parts of partsOf({ ...host, stored: [] }, range, this.#query.selector.columnsOf)) {
@@ -186,7 +194,7 @@ class SampleRead {
     return all;
   }
 
-  *#join(batch: readonly FiledSeries[], { host, range, rows, stored }: Unjoined): Work<HostSamples[]> {
+  *#join(batch: readonly FiledSeries[], { host, range, superseded, rows, stored }: Unjoined): Work<HostSamples[]> {
     const joined: HostSamples[] = [];
     for (const filed of batch) {
       const identity = identityOf(filed.definition);
@@ -200,7 +208,7 @@ class SampleRead {
       stored.delete(identity);
       const storedFromMs = parts.stored?.times[0] ?? Number.POSITIVE_INFINITY;
       const inMemory = copyOf(this.#counted(parts));
-      const { ends: markers, ...samples } = yield* filed.read(inMemory);
+      const { ends: markers, ...samples } = yield* filed.read(outside(inMemory, superseded));
       if (samples.times.length === 0) continue;
       this.#figures.fileSamples += between(
         samples,

@@ -13,6 +13,7 @@
 import type { BlockTools } from '../../../core/data/blocks/format.ts';
 import { hasCode } from '../../../core/base/errors.ts';
 import { type FileTimes, mayHave } from '../../../core/data/history/files.ts';
+import { MINUTE_MS } from '../../../core/base/text/units.ts';
 import { timeUntilFull } from '../../../core/data/history/growth.ts';
 import { sizedFile } from '../../../core/data/history/merge-plan.ts';
 import type { Retention } from '../../../core/data/history/retention.ts';
@@ -139,10 +140,14 @@ async function storePart(
   const name = `${shard}/${part.first}-${part.last}`;
   const range = { startMs: Number.POSITIVE_INFINITY, endMs: Number.NEGATIVE_INFINITY };
   // Between the samples of an import and the live ones, there may be a year of blocks.
-  const isNear = (block: FileTimes) =>
+  const isNear = (block: FileTimes, slackMs: Millis) =>
     part.gap === undefined ||
-    mayHave(block, range.startMs, part.gap.afterMs + 1) ||
-    mayHave(block, part.gap.beforeMs, range.endMs + 1);
+    mayHave(block, range.startMs - slackMs, part.gap.afterMs + 1 + slackMs) ||
+    mayHave(block, part.gap.beforeMs - slackMs, range.endMs + 1 + slackMs);
+  const blocksWithin = (slackMs: Millis) =>
+    blocksFor(files, { startMs: range.startMs - slackMs, endMs: range.endMs + slackMs }).filter((block) =>
+      isNear(block, slackMs),
+    );
   let chunks = 0;
   try {
     for await (const chunk of chunksOf(rows)) {
@@ -156,7 +161,7 @@ async function storePart(
   }
   const drafts = { raw: files.raw.draftOf(entries), minute: files.minute.draftOf(entries) };
   const written = await all.reading(() =>
-    engine.write({ name, chunks }, drafts, blocksFor(files, range).filter(isNear)),
+    engine.write({ name, chunks }, drafts, blocksWithin(0), blocksWithin(MINUTE_MS)),
   );
   if (written === null) return;
   const stored = { ...entries, fromMs: written.fromMs, toMs: written.toMs, gap: part.gap, format: 'block' } as const;

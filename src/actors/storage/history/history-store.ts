@@ -5,7 +5,7 @@
 //   1. A part is stored as a whole or not at all. Storing it again changes nothing.
 //   2. A sample that was sent twice is stored once.
 //   3. Only `samples` and `series` see NaN and `STALE`.
-//   4. Of two values for one series and time, `samples` gives the later one. The other queries may keep the one that reached a file first.
+//   4. Of two values for one series and time, all queries give the later one (core/data/history/corrections.ts).
 import type { PartialResult } from '../../../core/data/compute/partial.ts';
 import type { ReduceRequest } from '../../../core/data/compute/request.ts';
 import type { HostEntry } from '../../../core/data/history/host-entries.ts';

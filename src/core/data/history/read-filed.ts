@@ -4,13 +4,14 @@
 //   1. Each minute of a series is read from its samples or from its rollups, never from both (spans.ts).
 //   2. Rollups know neither marks nor recent samples. So a minute that may have one is read from samples, unless it is an estimate anyway.
 //   3. Of samples with one time, one from memory wins over a recent one, that over a mark, and a mark over the others.
-import { type Chunk, countOf, MARKS, SAMPLES } from '../blocks/format.ts';
+import { type Chunk, countOf, SAMPLES } from '../blocks/format.ts';
 import { byFirstTime, type LoadedChunks, Unpacker } from '../blocks/unpacker.ts';
 import type { Millis } from '../../base/ids.ts';
-import { isMeasured, STALE } from '../series/sample-record.ts';
+import { STALE } from '../series/sample-record.ts';
 import { between, filtered, overlaid, type TimesAndValues } from '../series/sorted-samples.ts';
 import { MINUTE_MS } from '../../base/text/units.ts';
 import type { Work } from '../../base/work.ts';
+import { correctRollups, fieldsFor, isMarks, withLater } from './corrections.ts';
 import { type Detail, minuteOf, type Minutes, minutesAt, touches, withRanges } from './detail.ts';
 import type { FiledSamples, SampleSelection, SeriesChunks } from './found-series.ts';
 import { firstAtLeast } from './series-runs.ts';
@@ -36,6 +37,14 @@ export interface Reading {
   readonly sampled: Minutes | null;
   /** Earlier values are estimates. */
   readonly exactFromMs: Millis;
+}
+
+/** What has come after the samples and rollups of a series. */
+interface Later {
+  readonly marks: TimesAndValues;
+  /** The values and the stale markers in the minutes that are read from samples. */
+  readonly added: TimesAndValues;
+  readonly ends: Float64Array;
 }
 
 const NONE = new Float64Array(0);
@@ -72,7 +81,7 @@ export class FiledReader {
       const isWanted = (chunk: Chunk) =>
         isRollups(chunk)
           ? chunk.timeline.firstMs < (sampled.at(-1) === NEVER ? exactFromMs : NEVER)
-          : isLasting(chunk) || isIn(sampled, chunk);
+          : !isRolledUp(chunk) || isIn(sampled, chunk);
       return { series, chunks: needed.filter(isWanted), sampled, exactFromMs };
     };
     const whole = roughMs === null ? plain : readingOf(Float64Array.of(exactFromMs, NEVER));
@@ -87,11 +96,7 @@ export class FiledReader {
     const { startMs, endMs } = this.#query;
     const chunks = reading.chunks.filter((chunk) => loaded.has(chunk));
     const fromMs = Math.max(startMs, series.sinceMs);
-    const marks = yield* this.#marks.samples(
-      loaded,
-      chunks.filter(({ kind }) => kind === MARKS),
-      endMs,
-    );
+    const marks = yield* this.#marks.samples(loaded, chunks.filter(isMarks), endMs);
     // Summaries stand for all samples of their time, so memory must not add any to them.
     const laterFromMs =
       sampled === null ? Number.NEGATIVE_INFINITY : sampled.at(-1) === NEVER ? exactFromMs : endMs + 1;
@@ -99,7 +104,7 @@ export class FiledReader {
     const others = overlaid(filed, between(later, laterFromMs, NEVER));
     const ends = others.values.includes(STALE) ? filtered(others, (value) => value === STALE).times : NONE;
     const added = ends.length === 0 ? others : filtered(others, (value) => value !== STALE);
-    if (sampled !== null) return yield* this.#summarize(loaded, { ...reading, chunks }, added, ends);
+    if (sampled !== null) return yield* this.#summarize(loaded, { ...reading, chunks }, { marks, added, ends });
     const rows = chunks.filter(({ kind }) => kind === SAMPLES).sort(byFirstTime);
     if ((added.times[0] ?? NEVER) < fromMs) {
       const own = between(yield* this.#samples.samples(loaded, rows, endMs), fromMs, NEVER);
@@ -110,9 +115,7 @@ export class FiledReader {
 
   #sampledOf(series: SeriesChunks, chunks: readonly Chunk[], detail: Detail, exactFromMs: Millis): Minutes {
     const { times } = series.recent;
-    const ranges = chunks
-      .filter(({ kind }) => kind === MARKS)
-      .map(({ timeline }) => [timeline.firstMs, timeline.lastMs] as const);
+    const ranges = chunks.filter(isMarks).map(({ timeline }) => [timeline.firstMs, timeline.lastMs] as const);
     if (times.length > 0) ranges.push([times[0] ?? 0, times.at(-1) ?? 0]);
     // The rollups of the minute in which a deleted host came back may have samples of both hosts.
     if (series.sinceMs > 0) ranges.push([series.sinceMs, series.sinceMs]);
@@ -120,7 +123,7 @@ export class FiledReader {
     return withRanges(this.#cutMinutes, ranges).map((bound) => Math.max(bound, exactFromMs));
   }
 
-  *#summarize(loaded: LoadedChunks, reading: Reading, added: TimesAndValues, ends: Float64Array): Work<FiledSamples> {
+  *#summarize(loaded: LoadedChunks, reading: Reading, { marks, added, ends }: Later): Work<FiledSamples> {
     const { series, chunks, exactFromMs } = reading;
     const { startMs, endMs } = this.#query;
     const detail = this.#query.detail as Detail;
@@ -129,9 +132,10 @@ export class FiledReader {
     const rolledUp = yield* this.#samples.samples(loaded, chunks.filter(isRolledUp).sort(byFirstTime), endMs);
     const lasting = yield* this.#lasting.samples(loaded, chunks.filter(isLasting).sort(byFirstTime), endMs);
     const exact = between(overlaid(samplesIn(rolledUp, sampled), samplesIn(lasting, sampled)), fromMs, endMs);
-    const rough = overlaid(lasting, filtered(between(series.recent, fromMs, exactFromMs - 1), isMeasured));
     const fields = ROLLUP_FIELDS[detail.keep];
-    const rollups = yield* this.#marks.rollups(loaded, chunks.filter(isRollups), fields);
+    const stored = yield* this.#marks.rollups(loaded, chunks.filter(isRollups), fieldsFor(marks, fields));
+    const { rollups, samples } = correctRollups(stored, lasting, marks);
+    const rough = withLater(samples, between(series.recent, fromMs, exactFromMs - 1));
     const ranges = without(sampled, fromMs, endMs + 1);
     const summaries = new Summaries(detail);
     const rollup = fields.map(() => 0.5);

@@ -5,7 +5,8 @@
 //
 // Each replica decides by itself when series end and leave memory. That changes where a query finds samples, but not which it finds.
 import { cached } from '../../../../core/base/cached.ts';
-import type { SampleRecord, Schema, SeriesDefinition } from '../../../../core/data/model/frame.ts';
+import { unpack } from '../../../../core/data/model/series-codec.ts';
+import type { HostRows, SampleRecord, Schema, SeriesDefinition } from '../../../../core/data/model/frame.ts';
 import type { HostId, Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
 import { definitionHeapMax } from '../../../../core/data/series/definition-pool.ts';
@@ -101,9 +102,29 @@ export class SeriesStore {
       this.addSample(seriesAt(columns[at] ?? 0), timeAt(record, at), values[at] ?? Number.NaN);
   }
 
-  /** Imported samples count as evicted at once, so queries look for them in the files and the log. */
-  noteImported({ host, times }: SampleRecord): void {
-    raiseFloor(this.hostOf(host), times[times.length - 1] ?? 0);
+  /** Notes the samples of a log entry that the store does not keep. They may replace values that it has. */
+  noteOthers(rows: readonly HostRows[], imported: readonly SampleRecord[]): void {
+    for (const one of rows)
+      if ((one.timestamps[0] ?? 0) <= (this.#hosts.get(one.host)?.newest ?? Number.NEGATIVE_INFINITY))
+        this.#replace(one);
+    // Imported samples count as evicted at once, so queries look for them in the files and the log.
+    for (const { host, times } of imported) raiseFloor(this.hostOf(host), times[times.length - 1] ?? 0);
+  }
+
+  /** Queries prefer the store to the window, so it needs the later value, too. */
+  #replace({ host, schema, timestamps, packed }: HostRows): void {
+    const seriesAt = this.lookUp(host, schema);
+    let values: Float64Array | undefined;
+    for (let column = 0; column < schema.series.length; column++) {
+      const series = seriesAt(column);
+      if (series === undefined) continue;
+      values ??= unpack(packed);
+      for (const [row, time] of timestamps.entries()) {
+        const value = values[column * timestamps.length + row] ?? Number.NaN;
+        if (!Number.isNaN(value) && this.samples(series, time, time).times.length > 0)
+          this.addSample(series, time, value);
+      }
+    }
   }
 
   /** Returns a function that gives the series of a column, and adds it if it is new. */

@@ -4,7 +4,14 @@ import { byFirstTime, type LoadedChunks, Unpacker } from '../../../../core/data/
 import { type PartialResult, widened } from '../../../../core/data/compute/partial.ts';
 import { REDUCED_FIELDS, SeriesCells } from '../../../../core/data/compute/series-cells.ts';
 import { invalidArgument } from '../../../../core/base/errors.ts';
-import { measuredChunks, measuredSamples } from '../../../../core/data/history/corrections.ts';
+import {
+  correctRollups,
+  fieldsFor,
+  isMarks,
+  measuredChunks,
+  measuredSamples,
+  withLater,
+} from '../../../../core/data/history/corrections.ts';
 import { minuteOf, type Minutes, withRanges } from '../../../../core/data/history/detail.ts';
 import type { SeriesChunks } from '../../../../core/data/history/found-series.ts';
 import {
@@ -18,14 +25,7 @@ import {
 import { samplesIn, type Span, spansOf, without } from '../../../../core/data/history/spans.ts';
 import type { HostId, Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
-import { isMeasured } from '../../../../core/data/series/sample-record.ts';
-import {
-  between,
-  filtered,
-  NO_SAMPLES,
-  overlaid,
-  type TimesAndValues,
-} from '../../../../core/data/series/sorted-samples.ts';
+import { between, NO_SAMPLES, overlaid, type TimesAndValues } from '../../../../core/data/series/sorted-samples.ts';
 import { MINUTE_MS } from '../../../../core/base/text/units.ts';
 import { mapped, type Work } from '../../../../core/base/work.ts';
 import { runPaced } from '../../../../streams/run-work.ts';
@@ -72,7 +72,7 @@ export async function reduceBlocks(
     function plan(series: SeriesChunks): Planned {
       const own = recent.get(series.host, series.definition);
       if (own !== undefined) onlyRecent.delete(own);
-      series.recent = filtered(own?.recent ?? NO_SAMPLES, isMeasured);
+      series.recent = own?.recent ?? NO_SAMPLES;
       return reduction.plan(series, shard);
     }
     const planned = await runPaced(
@@ -135,14 +135,15 @@ class Reduction {
     const ranges = [...cuts, ...(series.sinceMs > 0 ? [series.sinceMs] : [])].map((time) => [time, time] as const);
     const { times } = series.recent;
     if (times.length > 0) ranges.push([times[0] ?? 0, times.at(-1) ?? 0]);
+    // Earlier releases wrote a mark without those for the rest of its minute.
+    for (const { timeline } of chunks.filter(isMarks)) ranges.push([timeline.firstMs, timeline.lastMs]);
     if (!hasAllRollups) ranges.push([startMs, beforeMs]);
     // If the samples at either end have expired, the whole minute at that end is included.
     const sampled = withRanges(new Float64Array(0), ranges).map((bound) => Math.max(bound, samplesFromMs));
     this.isWidened ||= cuts.some(
       (time) => time < samplesFromMs && expiredThrough(chunks, minuteOf(time), minuteOf(time) + MINUTE_MS) !== null,
     );
-    const isWanted = (chunk: Chunk) =>
-      isRollups(chunk) || isLasting(chunk) || (isRolledUp(chunk) && isIn(sampled, chunk));
+    const isWanted = (chunk: Chunk) => !isRolledUp(chunk) || isIn(sampled, chunk);
     return checked({ series, chunks: chunks.filter(isWanted), sampled });
   }
 
@@ -170,12 +171,16 @@ class Reduction {
         withNext([...spansOf(asRollups(NO_SAMPLES), [], asRollups(samples))], next),
       );
     }
-    const chunks = planned.filter((chunk) => loaded.has(chunk)).sort(byFirstTime);
+    const found = planned.filter((chunk) => loaded.has(chunk));
+    const marks = yield* this.#lasting.samples(loaded, found.filter(isMarks));
+    const chunks = found.sort(byFirstTime);
     const rolledUp = samplesIn(yield* this.#samples.samples(loaded, chunks.filter(isRolledUp), endMs), sampled);
-    const stored = overlaid(rolledUp, yield* this.#lasting.samples(loaded, chunks.filter(isLasting), endMs));
-    // A stored sample wins over a recent one, as it will when both are in files.
-    const samples = within(overlaid(series.recent, stored));
-    const rollups = yield* this.#samples.rollups(loaded, chunks.filter(isRollups), REDUCED_FIELDS[fn.kind]);
+    const { rollups, samples: others } = correctRollups(
+      yield* this.#samples.rollups(loaded, chunks.filter(isRollups), fieldsFor(marks, REDUCED_FIELDS[fn.kind])),
+      yield* this.#lasting.samples(loaded, chunks.filter(isLasting), endMs),
+      marks,
+    );
+    const samples = within(withLater(overlaid(rolledUp, others), overlaid(samplesIn(marks, sampled), series.recent)));
     const [fromMs, toMs] = minutesOf(this.#query);
     const spans = [...spansOf(rollups, without(sampled, Math.max(fromMs, sinceMs), toMs + 1), asRollups(samples))];
     if (spans.length > 0) yield* this.cells.addSpans(group(), withNext(spans, next));

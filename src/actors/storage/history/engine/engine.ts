@@ -25,7 +25,7 @@ export function createEngine(ports: BlockPorts): HistoryEngine {
       if (chunk === 0) parts.set(part, []);
       parts.get(part)?.push(rows);
     },
-    async write({ name, chunks }, target, blocks) {
+    async write({ name, chunks }, target, blocks, around) {
       const added = parts.get(name) ?? [];
       parts.delete(name);
       if (added.length !== chunks) throw unavailable('the history process has ended while it received the rows');
@@ -33,7 +33,7 @@ export function createEngine(ports: BlockPorts): HistoryEngine {
       spare = NO_ROOM;
       const roomFor = (length: number) =>
         (room = room.length < length ? new Float64Array(Math.ceil(ROOM_FACTOR * length)) : room);
-      const { batches, times } = await freshRuns(stored, entriesOf(added.splice(0)), blocks, roomFor);
+      const { batches, times } = await freshRuns(stored, entriesOf(added.splice(0)), blocks, around, roomFor);
       const written = await writePart(ports, batches, target);
       spare = room;
       if (times.fromMs <= times.toMs) return { ...written, ...times };

@@ -21,12 +21,14 @@ export interface HistoryEngine {
   /**
    * Writes the rows of a part, and forgets them. Returns null if there was nothing to write.
    * @param stored the shard's blocks for the time of the rows, as in `ShardBlocks`. A sample that one of them has is left out.
+   * @param around likewise for the whole minutes of the rows. These are read only if a sample is replaced.
    * @throws VedetteError UNAVAILABLE if chunks are missing, because the process has ended since they were added.
    */
   write(
     part: { readonly name: string; readonly chunks: number },
     target: Readonly<Record<HistoryLevel, string>>,
     stored: readonly TimedBlock[],
+    around: readonly TimedBlock[],
   ): Promise<WrittenPart | null>;
   forget(part: string): Promise<void>;
   /** Merges several blocks of one level, which are in the order of the log. */

@@ -4,6 +4,7 @@ import type { BlockWriter, WrittenFile } from '../../../../core/data/blocks/bloc
 import { type BlockFile, type Chunk, MARKS, ROLLUPS, SAMPLES } from '../../../../core/data/blocks/format.ts';
 import { areInOrder, byFirstTime } from '../../../../core/data/blocks/unpacker.ts';
 import { joinMinutes } from '../../../../core/data/history/join-minutes.ts';
+import { isMeasured } from '../../../../core/data/series/sample-record.ts';
 import { allSeries, type WholeSeries } from '../blocks/all-series.ts';
 import { BlockCache } from '../blocks/block-cache.ts';
 import { type BlockPorts, writeBlock } from './write-block.ts';
@@ -15,13 +16,20 @@ export function mergeBlocks(ports: BlockPorts, blocks: readonly BlockFile[], pat
   return writeBlock(ports, path, async (writer) => {
     for await (const series of allSeries(new BlockCache(ports.disk, ports.tools), blocks)) {
       addChunks(writer, series, SAMPLES);
-      writer.addSamples(series.host, series.definition, MARKS, series.marks());
-      addChunks(writer, series, ROLLUPS);
+      const marks = series.marks();
+      writer.addSamples(series.host, series.definition, MARKS, marks);
+      // Marks that replace a rollup would not replace one that has further samples (corrections.ts).
+      addChunks(writer, series, ROLLUPS, marks.values.some(isMeasured) ? (rollups) => rollups : joinMinutes);
     }
   });
 }
 
-function addChunks(writer: BlockWriter, series: WholeSeries, kind: typeof SAMPLES | typeof ROLLUPS): void {
+function addChunks(
+  writer: BlockWriter,
+  series: WholeSeries,
+  kind: typeof SAMPLES | typeof ROLLUPS,
+  join = joinMinutes,
+): void {
   const { host, definition, loaded } = series;
   const chunks = series.chunks.filter((chunk) => chunk.kind === kind).sort(byFirstTime);
   const short: Chunk[] = [];
@@ -29,7 +37,7 @@ function addChunks(writer: BlockWriter, series: WholeSeries, kind: typeof SAMPLE
     if (short.length === 0) return;
     const some = series.only(short.splice(0));
     if (kind === SAMPLES) writer.addSamples(host, definition, kind, some.samples());
-    else writer.addRollups(host, definition, joinMinutes(some.rollups()));
+    else writer.addRollups(host, definition, join(some.rollups()));
   }
   // Late samples are sorted in, because queries read overlapping chunks more slowly.
   const mayCopy = areInOrder(chunks);

@@ -6,16 +6,15 @@
 // reads only the pages of its metrics and hosts, and unpacks only the chunks of its labels.
 import { DOUBLE, type DuckDBConnection, DuckDBScalarFunction, type DuckDBVector, VARCHAR } from '@duckdb/node-api';
 import { COLUMN_MAX } from '../../../../core/data/blocks/column.ts';
-import type { BlockFile } from '../../../../core/data/blocks/format.ts';
 import { ROLLUP_COLUMNS, type RollupField } from '../../../../core/data/blocks/rollup-chunk.ts';
 import type { StoredMetric } from '../../../../core/data/blocks/stored-definitions.ts';
 import { cached } from '../../../../core/base/cached.ts';
 import { describeError } from '../../../../core/base/errors.ts';
 import { MINUTE_MS } from '../../../../core/base/text/units.ts';
-import { strictRead } from '../blocks/all-series.ts';
-import { BlockCache, type OpenBlock } from '../blocks/block-cache.ts';
+import type { TimedBlock } from '../blocks/shard-blocks.ts';
 import type { BlockPorts } from '../engine/write-block.ts';
-import { BlockRows, type PageOfBlock, type Table } from './block-rows.ts';
+import { openPages, type PagedBlock } from './block-pages.ts';
+import { BlockRows, type Table } from './block-rows.ts';
 import { loadTable, numbersOf, TableWriter } from './database.ts';
 
 /** DuckDB makes the lists of 2,048 rows at once, so a list must be short. */
@@ -61,16 +60,18 @@ export function blockRows(table: Table): string {
 export async function openBlocks(
   ports: BlockPorts,
   connection: DuckDBConnection,
-  blocks: readonly BlockFile[],
+  blocks: readonly TimedBlock[],
   onError: (error: unknown) => void,
 ): Promise<void> {
-  const rows = new BlockRows(ports, await loadDirectories(ports, connection, blocks));
+  const pages = await openPages(ports, blocks);
+  await loadDirectories(connection, pages.blocks);
+  const rows = new BlockRows(pages);
   const register = (name: string, parameters: number, fill: Fill, returnType: Type = DOUBLE) =>
     connection.registerScalarFunction(functionOf(name, parameters, returnType, fill, onError));
   register(
     'chunk_labels',
     1,
-    ([chunks], output) => chunks?.forEach((chunk, at) => output.setItem(at, rows.labelsOf(chunk) as never)),
+    ([chunks], output) => chunks?.forEach((chunk, at) => output.setItem(at, pages.labelsOf(chunk) as never)),
     VARCHAR,
   );
   for (const table of ['samples', 'minutes'] as const) {
@@ -141,14 +142,8 @@ const functionOf = (
     },
   });
 
-/** Fills the tables in the schema `blocks`, which `show tables` leaves out. Returns the pages. */
-async function loadDirectories(
-  ports: BlockPorts,
-  connection: DuckDBConnection,
-  blocks: readonly BlockFile[],
-): Promise<PageOfBlock[]> {
-  const read = strictRead(new BlockCache(ports.disk, ports.tools));
-  const places: PageOfBlock[] = [];
+/** Fills the tables in the schema `blocks`, which `show tables` leaves out. */
+async function loadDirectories(connection: DuckDBConnection, blocks: readonly PagedBlock[]): Promise<void> {
   const ids = new Map<string, number>();
   const metrics: StoredMetric[] = [];
   const hosts: string[] = [];
@@ -159,8 +154,7 @@ async function loadDirectories(
     metric_number: DOUBLE,
     id: DOUBLE,
   });
-  for (const [number, block] of blocks.entries()) {
-    const directory = (await read.directory(block)) as OpenBlock;
+  for (const [number, { block, directory, firstPage }] of blocks.entries()) {
     for (const [at, host] of directory.hosts.entries()) {
       hosts.push(host);
       ofHosts.block.push(number);
@@ -168,8 +162,8 @@ async function loadDirectories(
       ofHosts.is_lasting.push(Number(block.isLasting));
     }
     const own = directory.metrics.map((metric) => cached(ids, metric.key, () => metrics.push(metric) - 1));
-    for (const place of directory.pages) {
-      const page = places.push({ block, directory, place }) - 1;
+    for (const [inBlock, place] of directory.pages.entries()) {
+      const page = firstPage + inBlock;
       const some = own.slice(place.firstMetric, place.lastMetric + 1);
       pages.append([some.map(() => number), some.map(() => page), some.map((_, at) => place.firstMetric + at), some]);
     }
@@ -187,5 +181,4 @@ async function loadDirectories(
        from temp.hosts group by all;
      drop table temp.pages; drop table temp.metrics; drop table temp.hosts`,
   );
-  return places;
 }

@@ -8,6 +8,9 @@ import { allSeries, type SeriesOrder } from '../blocks/all-series.ts';
 import { BlockCache } from '../blocks/block-cache.ts';
 import type { BlockPorts } from '../engine/write-block.ts';
 import type { HistoryLevel } from '../history-store.ts';
+import type { TimedBlock } from '../blocks/shard-blocks.ts';
+import { openPages } from './block-pages.ts';
+import { Corrections } from './corrections.ts';
 import { type LoadedRun, loadRuns } from './load.ts';
 import { type PackedMarks, packMarks } from './marks.ts';
 import { minutesOf } from './rollup-rows.ts';
@@ -31,7 +34,9 @@ export async function copyBlocks(
   level: HistoryLevel,
   blocks: readonly BlockFile[],
   path: string,
+  near: readonly TimedBlock[],
 ): Promise<WrittenFile> {
+  const corrections = new Corrections(await openPages({ disk, tools }, near));
   const sources = level === 'raw' ? blocks : blocks.filter(({ isLasting }) => isLasting);
   const marks: PackedMarks[] = [];
   async function* batches(): AsyncIterable<readonly LoadedRun[]> {
@@ -48,13 +53,14 @@ export async function copyBlocks(
     };
     for await (const one of allSeries(new BlockCache(disk, tools), sources, asInParquet)) {
       const name = { host: one.host, series: one.definition.series, labels: one.definition.labels };
-      const samples = one.samples();
+      const series = { host: one.host, metric: name.series.metric, definition: () => one.definition };
+      const samples = corrections.samples(series, one.samples());
       const own = level === 'raw' ? one.marks() : null;
       if (own !== null && own.times.length > 0) marked.push({ ...name, times: own.times, values: own.values.slice() });
       const run =
         level === 'raw'
           ? { ...name, times: samples.times, values: samples.values.slice() }
-          : { ...name, ...minutesOf(one.rollups(), samples) };
+          : { ...name, ...minutesOf(corrections.rollups(series, one.rollups()), samples) };
       if (run.times.length > 0) batch.push(run);
       rows += SERIES_ROWS + run.times.length + (own?.times.length ?? 0);
       if (rows >= BATCH_ROWS) yield end();

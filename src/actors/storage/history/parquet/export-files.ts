@@ -3,13 +3,16 @@
 // Invariants
 //   1. No log entry is in two files of a folder, except between the rename of a new file and the removal of those that it replaces.
 //   2. A file is replaced only by one that has all its rows. So the folder keeps what has expired at the broker.
+//   3. A file with a replaced value is written again before the one with the mark. So an interrupted run misses no correction.
 import { copyFileSync, rmSync } from 'node:fs';
-import { VedetteError } from '../../../../core/base/errors.ts';
+import { MINUTE_MS } from '../../../../core/base/text/units.ts';
+import { hasCode, VedetteError } from '../../../../core/base/errors.ts';
 import { type PlannedCopy, planCopies } from '../../../../core/data/history/copy-plan.ts';
 import {
   covers,
   type HistoryFile,
   historyFile,
+  mayHave,
   overlaps,
   type Part,
   parseHistoryFile,
@@ -20,6 +23,9 @@ import type { WrittenFile } from '../../../../core/data/blocks/block-writer.ts';
 import type { Disk } from '../../../base/stores/disk/disk.ts';
 import { HISTORY_LEVELS as LEVELS, type HistoryLevel } from '../history-store.ts';
 import { type ListedFile, type ListedShard, withSize } from '../files/listed-files.ts';
+import { blockTools } from '../blocks/node-tools.ts';
+import { openPages } from './block-pages.ts';
+import { Corrections } from './corrections.ts';
 import { checkFile } from './check-files.ts';
 import type { ExportEngine } from './parquet-engine.ts';
 import { synced } from './write-files.ts';
@@ -33,6 +39,8 @@ export interface ExportPorts {
 export interface ExportJob extends PlannedCopy<ListedFile> {
   readonly level: HistoryLevel;
   readonly folder: string;
+  /** The shard's blocks that may have its minutes, and so its marks. */
+  near(): ListedFile[];
 }
 
 const isWithin = (inner: Part, outer: Part): boolean => inner.first >= outer.first && inner.last <= outer.last;
@@ -46,8 +54,41 @@ export function jobsOf(listed: ListedShard, target: string): ExportJob[] {
     [
       ...listed[level].files.flatMap((file) => (file.format === 'parquet' ? { ...file, blocks: [file] } : [])),
       ...planned[level].filter((file) => level === 'minute' || !lost.some((one) => overlaps(one, file))),
-    ].map((file) => ({ ...file, level, folder: `${target}/${level}/shard-${listed.shard}` })),
+    ].map((file) => ({
+      ...file,
+      level,
+      folder: `${target}/${level}/shard-${listed.shard}`,
+      near: () =>
+        LEVELS.flatMap(blocksOf).filter((block) => mayHave(block, file.fromMs - MINUTE_MS, file.toMs + MINUTE_MS)),
+    })),
   );
+}
+
+/** The jobs among `done` with values that the new ones replace. A damaged block is left to its own job, which reports it. */
+export async function correctedJobs(
+  { disk }: ExportPorts,
+  done: readonly ExportJob[],
+  fresh: readonly ExportJob[],
+): Promise<ExportJob[]> {
+  const exported = new Set(done.flatMap(({ blocks }) => blocks.map(({ path }) => path)));
+  const corrected = new Set<string>();
+  for (const job of fresh) {
+    const own = new Set(job.blocks.map(({ path }) => path));
+    const near = job.near().filter(({ path }) => own.has(path) || exported.has(path));
+    if (near.every(({ path }) => own.has(path))) continue;
+    try {
+      const pages = await openPages(
+        { disk, tools: blockTools },
+        near.map((block) => withSize(disk, block)),
+      );
+      const corrections = new Corrections(pages);
+      for (const paged of pages.blocks.filter(({ block }) => own.has(block.path)))
+        for (const { path } of corrections.correctedBy(paged)) corrected.add(path);
+    } catch (error) {
+      if (!hasCode(error, 'DATA_LOSS') && near.every(({ path }) => disk.exists(path))) throw error;
+    }
+  }
+  return done.filter(({ blocks }) => blocks.some(({ path }) => corrected.has(path)));
 }
 
 /** The files in a folder of the export. Removes what an interrupted run has left. */
@@ -91,7 +132,7 @@ export async function exportFile(ports: ExportPorts, job: ExportJob): Promise<nu
     const { name } = historyFile({ first, last, ...mergedTimes(all), checksum, format: 'parquet' });
     disk.rename(replaces ? draft : joined, `${folder}/${name}`);
     disk.syncDirectory(folder);
-    for (const path of paths) disk.remove(path);
+    for (const path of paths) if (path !== `${folder}/${name}`) disk.remove(path);
     return bytes;
   } finally {
     for (const path of [draft, joined]) rmSync(path, { force: true });
@@ -100,16 +141,12 @@ export async function exportFile(ports: ExportPorts, job: ExportJob): Promise<nu
 
 async function writeDraft(
   { disk, engine }: ExportPorts,
-  { level, blocks }: ExportJob,
+  { level, blocks, near }: ExportJob,
   draft: string,
 ): Promise<WrittenFile> {
   const [file] = blocks;
-  if (file?.format !== 'parquet')
-    return engine.copy(
-      level,
-      blocks.map((block) => withSize(disk, block)),
-      draft,
-    );
+  const sized = (files: readonly ListedFile[]) => files.map((block) => withSize(disk, block));
+  if (file?.format !== 'parquet') return engine.copy(level, sized(blocks), draft, sized(near()));
   await checkFile(file.path);
   copyFileSync(file.path, draft);
   return synced(draft);

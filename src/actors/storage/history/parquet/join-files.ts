@@ -8,7 +8,7 @@ import { filesOf } from './database.ts';
 import { storedRows } from './short-values.ts';
 import { copyTo, makeRoomForLabels } from './write-files.ts';
 
-/** Writes the samples and marks of some files and of a newer one, which may have some of the same. Each is written once. */
+/** Writes the samples and marks of some files and of a newer one, which may have some of the same. Each is written once, with the newer value. */
 export async function joinFiles(
   connection: DuckDBConnection,
   earlier: readonly string[],
@@ -20,8 +20,8 @@ export async function joinFiles(
   const key = `${KEYS.join(', ')}, time`;
   // A sort takes nearly all memory. So the steps take turns, with tables between them that DuckDB can move to disk.
   await connection.run(
-    `create temp table unsorted as from ${storedRows([newer])} anti join ${filesOf(earlier)} using (${key});
-     insert into unsorted by name from ${storedRows(earlier)};
+    `create temp table unsorted as from ${storedRows(earlier)} anti join ${filesOf([newer])} using (${key});
+     insert into unsorted by name from ${storedRows([newer])};
      create temp table sorted as from unsorted order by ${key}; drop table unsorted`,
   );
   return copyTo(connection, 'from sorted', path, packMarks(joinRuns(packed.flatMap(unpackMarks))));

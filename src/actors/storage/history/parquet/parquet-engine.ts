@@ -7,6 +7,7 @@ import type { BlockFile } from '../../../../core/data/blocks/format.ts';
 import { limits } from '../../../../core/base/limits.ts';
 import { createNodeDisk } from '../../../base/stores/disk/node-disk.ts';
 import { blockTools } from '../blocks/node-tools.ts';
+import type { TimedBlock } from '../blocks/shard-blocks.ts';
 import type { HistoryLevel } from '../history-store.ts';
 import { checkFile } from './check-files.ts';
 import { copyBlocks } from './copy.ts';
@@ -14,8 +15,16 @@ import { openDatabase } from './database.ts';
 import { joinFiles } from './join-files.ts';
 
 export interface ExportEngine {
-  /** Writes a Parquet file with the samples and marks of these blocks, or with their rollups and those of their lasting samples. */
-  copy(level: HistoryLevel, blocks: readonly BlockFile[], path: string): Promise<WrittenFile>;
+  /**
+   * Writes a Parquet file with the samples and marks of these blocks, or with their rollups and those of their lasting samples.
+   * @param near the shard's blocks of their time, as in `ShardBlocks`. Their marks are applied.
+   */
+  copy(
+    level: HistoryLevel,
+    blocks: readonly BlockFile[],
+    path: string,
+    near: readonly TimedBlock[],
+  ): Promise<WrittenFile>;
   /** See `joinFiles`. */
   join(earlier: readonly string[], newer: string, path: string): Promise<WrittenFile>;
 }
@@ -44,7 +53,7 @@ export function createParquetEngine(temporary: string): ExportEngine {
       for (const source of earlier) await checkFile(source);
       return withDatabase(temporary, (connection) => joinFiles(connection, earlier, newer, path));
     },
-    copy: (level, blocks, path) =>
-      withDatabase(temporary, (connection) => copyBlocks(ports, connection, level, blocks, path)),
+    copy: (level, blocks, path, near) =>
+      withDatabase(temporary, (connection) => copyBlocks(ports, connection, level, blocks, path, near)),
   };
 }
