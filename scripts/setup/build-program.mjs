@@ -12,7 +12,6 @@ import { build } from 'rolldown';
 import { BUNDLE_OPTIONS, keepOnly } from './bundle.mjs';
 import { root, runNode, update } from './commands.mjs';
 import { compileFolder, removeOrphans } from './compile.mjs';
-import { writeForwarders } from './forward.mjs';
 
 const dir = join(root, 'dist/bundle');
 
@@ -22,10 +21,9 @@ mkdirSync(join(root, 'dist/gen'), { recursive: true });
 writeFileSync(join(root, 'dist/gen/proto.js'), messages.replace(/^\s*\/\*\*[\s\S]*?\*\/\n/gm, '').replace(/^ +/gm, ''));
 const FOLDERS = ['src', 'gen/services', 'scenarios/engine', 'bench'];
 for (const folder of FOLDERS) compileFolder(folder);
-const forwarders = writeForwarders('.js');
-for (const folder of FOLDERS) removeOrphans(folder, forwarders);
+for (const folder of FOLDERS) removeOrphans(folder);
 
-/** The program calls neither method of vedette's own messages. dist/gen/proto.js, which other programs can import, keeps them. */
+/** The program calls neither method of vedette's own messages. */
 const withoutUnusedMethods = {
   name: 'without-unused-methods',
   transform: {

@@ -27,11 +27,11 @@ export function compileFolder(folder) {
   for (const path of filesIn(folder)) if (path.endsWith('.ts') && !path.endsWith('.d.ts')) compileFile(path);
 }
 
-/** Removes the modules whose source is gone, so that they are neither packed nor imported. @param kept whole paths. */
-export function removeOrphans(folder, kept = new Set()) {
+/** Removes the modules whose source is gone, so that they are neither packed nor imported. */
+export function removeOrphans(folder) {
   for (const path of filesIn(join('dist', folder))) {
     const source = relative('dist', path).replace(/\.js(?:\.map)?$/, '.ts');
     const isOrphan = /\.js(?:\.map)?$/.test(path) && !fs.existsSync(join(root, source));
-    if (isOrphan && !kept.has(join(root, path))) fs.rmSync(join(root, path));
+    if (isOrphan) fs.rmSync(join(root, path));
   }
 }

@@ -10,7 +10,6 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { SHARED_WITH_PAGES } from '../shared-with-pages.mjs';
 import { root, runNode } from './commands.mjs';
-import { writeForwarders } from './forward.mjs';
 import { compileAddon, findCompiler } from './native.mjs';
 import { ALL_PACKAGES } from './packages.mjs';
 
@@ -23,7 +22,6 @@ const isForRunning = (name) => !OTHER_TOOLS.test(name) && !TEST_TOOLS.includes(n
 
 const PROTO_FOLDERS = ['proto/grpc/health/v1', 'proto/opentelemetry', 'proto/prometheus', 'proto/vedette/v1'];
 const ADDON = 'dist/native/vedette.node';
-const MOVES = 'scripts/moved-modules.txt';
 const SOURCES = ['src', 'gen/proto.js', 'gen/services', 'scenarios/engine', 'bench'];
 
 function generate() {
@@ -49,7 +47,6 @@ async function writeTypes() {
   const names = fs.existsSync(folder) ? fs.readdirSync(folder, { recursive: true }) : [];
   for (const name of names) if (name.endsWith('.d.ts')) fs.rmSync(join(folder, name));
   await runNode('node_modules/typescript/bin/tsc', '-p', 'tsconfig.client.json');
-  writeForwarders('.d.ts');
 }
 
 const WITHOUT_ADDON = 'aggregates run in TypeScript, several times slower, and writes are synced in two steps';
@@ -109,7 +106,7 @@ export const STEPS = {
   program: {
     what: 'compiling',
     needs: ['generate', 'services'],
-    inputs: [...SOURCES, MOVES],
+    inputs: SOURCES,
     outputs: ['dist/src/cli/main.js', 'dist/bundle/main.cjs'],
     act: () => runNode('scripts/setup/build-program.mjs'),
   },
@@ -147,7 +144,7 @@ export const STEPS = {
   types: {
     what: "writing the client's types",
     needs: ['typescript', 'services', 'message-types'],
-    inputs: ['src', 'proto', 'tsconfig.json', 'tsconfig.client.json', MOVES],
+    inputs: ['src', 'proto', 'tsconfig.json', 'tsconfig.client.json'],
     outputs: ['dist/src/client/node.d.ts'],
     act: writeTypes,
   },

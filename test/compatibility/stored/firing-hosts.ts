@@ -1,8 +1,8 @@
 // Hosts with failing disks and units, in the simulated world of any checkout. record-alerts.ts and alerts.test.ts share them.
+import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { createMemoryDisk, type MemoryDisk } from '../../../scenarios/engine/world/memory-disk.ts';
 import type { World } from '../../../scenarios/engine/world/world.ts';
-import { placeIn } from '../../../scripts/moved-modules.mjs';
 import type { SeriesDefinition } from '../../../src/core/data/model/frame.ts';
 import type { AgentId, HostId, Millis } from '../../../src/core/base/ids.ts';
 
@@ -19,7 +19,7 @@ export const START_MS: Millis = 1_700_000_000_000;
 const MOUNTS = ['/', '/boot', '/data'];
 
 export const importFrom = async <Module>(checkout: string, path: string): Promise<Module> =>
-  (await import(pathToFileURL(placeIn(checkout, path)).href)) as Module;
+  (await import(pathToFileURL(join(checkout, path)).href)) as Module;
 
 export const listed = (alerts: readonly { readonly id: string; readonly state: string }[]): string[] =>
   alerts.map(({ id, state }) => `${id} ${state}`).sort();

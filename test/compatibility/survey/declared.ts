@@ -3,7 +3,6 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import protobuf from 'protobufjs';
-import { placeIn } from '../../../scripts/moved-modules.mjs';
 import { json, type Program, runAll } from '../program.ts';
 import type { Names } from './names.ts';
 
@@ -152,9 +151,7 @@ export function surveyScenarioFields({ checkout }: Program, names: Names): void 
 /** An agent reports only what its host has, such as sensors, and the cluster of the survey has no certificates. So these come from the code. */
 export async function surveyDeclaredMetrics({ checkout }: Program, names: Names): Promise<void> {
   const code = join(checkout, 'dist/src');
-  const { hostMetrics } = (await import(
-    pathToFileURL(placeIn(checkout, 'dist/src/core/data/model/host-metrics.js')).href
-  )) as {
+  const { hostMetrics } = (await import(pathToFileURL(join(code, 'core/data/model/host-metrics.js')).href)) as {
     hostMetrics: Record<string, { unit: string; kind: string }>;
   };
   names.add(

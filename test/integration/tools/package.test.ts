@@ -7,7 +7,6 @@ import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { readMoves } from '../../../scripts/moved-modules.mjs';
 import { tempDirectory } from '../../support/temp.ts';
 
 const directory = tempDirectory('package');
@@ -74,7 +73,7 @@ test('the client alone has less than 1 MB, needs only RxJS and ws, and has the s
   const program = `
     import { connect, type Json } from 'vedette-client';
     import type { Json as Whole } from 'vedette/client';
-    import type { SchemaName } from 'vedette/dist/src/actors/base/api/table/json.js';
+    import type { SchemaName } from './node_modules/vedette/dist/src/actors/base/api/table/json.js';
     declare const different: { [N in SchemaName]: [Json<N>, Whole<N>] extends [Whole<N>, Json<N>] ? never : N }[SchemaName];
     // These have any or unknown in zod's declarations.
     export const moreExact: 'Box' | 'Chart' | 'DrawnChart' | 'NewConfig' = different;
@@ -90,41 +89,11 @@ test('the client alone has less than 1 MB, needs only RxJS and ws, and has the s
   assert.is(run(process.execPath, ['--input-type=module', '-e', script], project), 'function\n');
 });
 
-test('every packed file can be imported by its path, as in a package without "exports"', () => {
+test('a program can import the files that the manual names, and no module of dist by its path', () => {
   const require = createRequire(join(directory, 'program.js'));
-  const files = run('find', ['.', '-type', 'f', '-printf', '%P\n'], home).trim().split('\n');
-  for (const file of files) assert.is(require.resolve(`vedette/${file}`), join(home, file));
-  for (const file of [
-    'package.json',
-    'scenarios/schema.json',
-    'dist/gen/proto.js',
-    'dist/src/cli/main.js',
-    'dist/bundle/main.cjs',
-  ])
-    assert.is(require.resolve(`vedette/${file.replace(/\.\w+$/, '')}`), join(home, file));
-});
-
-test('a program imports the modules of release 0.5.0 by their old paths, with their types', () => {
-  const script = `
-    import { limits } from 'vedette/dist/src/core/limits.js';
-    import { limits as moved } from 'vedette/dist/src/core/base/limits.js';
-    import { isUnicode, labelOf } from 'vedette/dist/src/core/names';
-    import reduce from 'vedette/dist/src/actors/compute/worker.js';
-    console.log(limits === moved, isUnicode('a'), labelOf({ a: 'b' }, 'a'), typeof reduce);`;
-  assert.is(run(process.execPath, ['--input-type=module', '-e', script], directory), 'true true b function\n');
-  const require = createRequire(join(directory, 'program.js'));
-  for (const { from } of readMoves()) assert.is(require.resolve(`vedette/dist/${from}`), join(home, `dist/${from}.js`));
-
-  const program = `
-    import type { Json } from 'vedette/dist/src/actors/api/table/json.js';
-    export type { Routable } from 'vedette/dist/src/core/alerts/stages.js';
-    export type { Receiver } from 'vedette/dist/src/core/alerts/receiver.js';
-    export const id: Json<'Host'>['hostId'] = 'web-1';
-    // @ts-expect-error An id is a text.
-    export const wrong: Json<'Host'>['hostId'] = 1;`;
-  writeFileSync(join(directory, 'old.mts'), program);
-  const flags = ['--noEmit', '--strict', '--skipLibCheck', '--module', 'nodenext', '--target', 'es2022'];
-  run(process.execPath, [resolve('node_modules/typescript/bin/tsc'), ...flags, 'old.mts'], directory);
+  for (const file of ['package.json', 'scenarios/schema.json', 'proto/vedette/v1/monitor.proto'])
+    assert.is(require.resolve(`vedette/${file}`), join(home, file));
+  assert.throws(() => require.resolve('vedette/dist/src/core/base/limits.js'), /not defined by "exports"/);
 });
 
 test.run();
