@@ -3,6 +3,9 @@
 //
 // listenerLines(): returns the lines that /proc/net/tcp and tcp6 have for listeners, or undefined if the kernel does not tell. Those files
 // cannot be read without a walk of the table of connections, which takes a millisecond even if it is empty.
+//
+// socketUser(address, port, peerAddress, peerPort): returns the uid of the TCP socket with these ends, null if its program has closed it,
+// or undefined if the kernel does not find it. It walks no table.
 #include "addon.h"
 
 #ifdef __linux__
@@ -148,6 +151,53 @@ napi_value ListenerLines(napi_env env, napi_callback_info) {
   return text;
 }
 
+// Returns the family of the address, or AF_UNSPEC.
+int ReadEnd(napi_env env, const napi_value* arguments, uint32_t* address, uint16_t* port) {
+  char text[INET6_ADDRSTRLEN] = {};
+  uint32_t number = 0;
+  napi_get_value_string_latin1(env, arguments[0], text, sizeof text, nullptr);
+  napi_get_value_uint32(env, arguments[1], &number);
+  *port = htons(number);
+  const int family = strchr(text, ':') == nullptr ? AF_INET : AF_INET6;
+  return inet_pton(family, text, address) == 1 ? family : AF_UNSPEC;
+}
+
+napi_value SocketUser(napi_env env, napi_callback_info info) {
+  size_t count = 4;
+  napi_value arguments[4];
+  napi_get_cb_info(env, info, &count, arguments, nullptr, nullptr);
+  struct {
+    nlmsghdr header;
+    inet_diag_req body;
+  } request = {};
+  inet_diag_sockid& id = request.body.id;
+  const int family = ReadEnd(env, arguments, id.idiag_src, &id.idiag_sport);
+  if (family == AF_UNSPEC || family != ReadEnd(env, arguments + 2, id.idiag_dst, &id.idiag_dport)) return nullptr;
+  request.header.nlmsg_len = sizeof request;
+  request.header.nlmsg_type = TCPDIAG_GETSOCK;
+  request.header.nlmsg_flags = NLM_F_REQUEST;
+  request.body.idiag_family = family;
+  id.idiag_cookie[0] = id.idiag_cookie[1] = INET_DIAG_NOCOOKIE;
+  const int descriptor = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
+  if (descriptor < 0) return nullptr;
+  struct {
+    nlmsghdr header;
+    inet_diag_msg body;
+  } answer = {};
+  // The kernel has answered when `send` returns.
+  const bool is_found = send(descriptor, &request, sizeof request, 0) >= 0 &&
+                        recv(descriptor, &answer, sizeof answer, MSG_DONTWAIT) == sizeof answer &&
+                        answer.header.nlmsg_type == TCPDIAG_GETSOCK;
+  close(descriptor);
+  // A kernel without tcp_diag gives the same error as one without the socket.
+  if (!is_found) return nullptr;
+  napi_value user;
+  // Without a connection, the kernel answers with the listener of the port.
+  if (answer.body.idiag_inode == 0 || answer.body.id.idiag_dport != id.idiag_dport) napi_get_null(env, &user);
+  else napi_create_uint32(env, answer.body.idiag_uid, &user);
+  return user;
+}
+
 void Drop(napi_env env, Task* task) {
   if (task->done != nullptr) napi_delete_reference(env, task->done);
   if (task->work != nullptr) napi_delete_async_work(env, task->work);
@@ -216,6 +266,7 @@ napi_value Call(napi_env env, napi_callback_info info) {
 void AddSockets(napi_env env, napi_value exports) {
   AddFunction(env, exports, "listSockets", Call);
   AddFunction(env, exports, "listenerLines", ListenerLines);
+  AddFunction(env, exports, "socketUser", SocketUser);
 }
 
 #else

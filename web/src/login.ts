@@ -20,7 +20,8 @@ async function returnIfLoggedIn(): Promise<void> {
   const next = new URLSearchParams(location.search).get('next');
   // A page that is refused again and again must not reload for ever.
   const mayRetry = location.hash === '#wrong' && Date.now() - Number(sessionStorage.getItem(RETURNED)) > LOOP_MS;
-  if (next === null || (location.hash !== '' && !mayRetry)) return;
+  // After a reload, a user who has been let in must get the page.
+  if (next === null || (!['', '#other-user'].includes(location.hash) && !mayRetry)) return;
   const page = new URL(next, location.href);
   if (!page.href.startsWith(new URL('.', location.href).href)) return;
   const { ok } = await fetch(page, { method: 'HEAD', headers: { Accept: 'text/html' }, redirect: 'manual' });

@@ -6,14 +6,16 @@
 // 1. Without certificates, the Host header must be an IP address or a name of this server. This prevents attacks by DNS rebinding.
 // 2. Pages of other sites cannot change anything, or open a WebSocket.
 // 3. Every route and method has a rule (access/rules.ts). A gRPC method without one is only for admins.
-// 4. A caller is known by its token or its certificate. If the server has no certificates, it serves callers without a token, too: those on
-//    its own host may do everything; those from other hosts or through a proxy are guests, who may do all that is not for operators or admins.
+// 4. A caller is known by its token or its certificate. If the server has no certificates, it serves callers without a token, too: its own
+//    user may do everything; callers from other hosts or through a proxy are guests, who may do all that is not for operators or admins.
+//    Other users of its host are refused, where the system tells who calls.
 // 5. When a token is revoked or expires, its open streams end.
 import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { TLSSocket } from 'node:tls';
 import { NEVER } from 'rxjs';
+import { cached } from '../../core/base/cached.ts';
 import { invalidArgument, unavailable, VedetteError } from '../../core/base/errors.ts';
 import { limits } from '../../core/base/limits.ts';
 import { MINUTE_MS } from '../../core/base/text/units.ts';
@@ -22,7 +24,7 @@ import type { Clock, Timer } from '../../streams/time/clock.ts';
 import { createRealClock } from '../../streams/time/real-clock.ts';
 import { alignedDelay } from '../../streams/time/repeat.ts';
 import { withBudget } from '../../streams/warning-budget.ts';
-import { type Access, type Caller, type CertificateRole, checkRole } from '../base/api/caller.ts';
+import { type Access, type Caller, type CertificateRole, checkRole, letIn } from '../base/api/caller.ts';
 import { GRPC_ACCESS } from '../cluster/access/rules.ts';
 import { bearerIn, type Headers, tokenIn } from '../cluster/access/token-header.ts';
 import {
@@ -37,6 +39,7 @@ import {
 } from '../cluster/access/tokens.ts';
 import type { BodyKind } from '../base/api/http-route.ts';
 import { roleIn } from './certificates.ts';
+import type { Ends } from './host/socket-user.ts';
 import { isLoopback } from './loopback.ts';
 
 export const accessOfCall = (path: string): Access => GRPC_ACCESS[path] ?? 'admin';
@@ -45,9 +48,9 @@ export const accessOfCall = (path: string): Access => GRPC_ACCESS[path] ?? 'admi
 export type Audit = (caller: Caller, what: string) => void;
 
 /** The parts of a call that the access check needs. */
-export interface Call {
-  readonly remoteAddress?: string | undefined;
-  readonly localAddress?: string | undefined;
+export interface Call extends Ends {
+  /** The same object for all calls on one connection. */
+  readonly connection?: object | undefined;
   /** The role in the caller's certificate; null if it has no certificate of the cluster's authority. */
   readonly certificate: () => CertificateRole | null;
   /** The names of the headers are in lower case. */
@@ -76,10 +79,26 @@ function isThisMachine({ remoteAddress, localAddress }: Pick<Call, 'remoteAddres
 
 const unauthenticated = (message: string) => new VedetteError('UNAUTHENTICATED', message, { field: 'token' });
 
+/** A user of this host whom a server does not serve like its own. `user` is null if the system knows none. */
+interface Stranger {
+  readonly user: string | null;
+}
+
+export interface LocalUsers {
+  /** Resolves to null if the user at the other end may do everything. */
+  strangerAt(ends: Ends): Promise<Stranger | null>;
+  /** True if strangers are guests, as the callers from other hosts are. */
+  readonly admitsEverybody: boolean;
+  /** True if a stranger is a guest when it says that it is a proxy. */
+  readonly admitsProxies: boolean;
+}
+
 export interface GateOptions {
   readonly tokens: Tokens;
   /** False if callers with neither a token nor a certificate are served, too. */
   readonly needsTokens: boolean;
+  /** Without it, all users of this host count as the server's own. */
+  readonly localUsers?: LocalUsers | undefined;
   /** Called for each call with a token, and each minute for an open stream. */
   readonly noteUse?: (id: string) => void;
   readonly clock?: Clock;
@@ -130,6 +149,31 @@ function withoutBrowser(call: Call): Call {
   if (String(call.headers['sec-fetch-site']).endsWith('-site'))
     throw denied('Sec-Fetch-Site', 'the page of another site cannot report a scheduled job');
   return { ...call, headers: { ...call.headers, cookie: undefined } };
+}
+
+const strangers = new WeakMap<object, Promise<Stranger | null>>();
+
+/** Identifies a caller that has neither a token nor a certificate. @throws VedetteError PERMISSION_DENIED if it is a stranger. */
+async function withoutLogin(call: Call, users: LocalUsers | undefined): Promise<Caller> {
+  const proxied = call.headers['forwarded'] ?? call.headers['x-forwarded-for'];
+  const guest: Caller =
+    proxied === undefined
+      ? { ...NO_TOKEN, role: 'guest', name: `from ${call.remoteAddress}` }
+      : { ...NO_TOKEN, role: 'guest', name: `through a proxy, for ${proxied}`, isProxied: true };
+  const own: Caller = proxied === undefined && isThisMachine(call) ? { ...NO_TOKEN, role: 'local', name: 'this host' } : guest;
+  if (users === undefined || (users.admitsProxies && proxied !== undefined)) return own;
+  // Otherwise the address says nothing: a user of this host can call loopback from any of its addresses.
+  if (users.admitsEverybody && own === guest) return guest;
+  const stranger = await cached(strangers, call.connection ?? call, () => users.strangerAt(call));
+  if (stranger === null) return own;
+  const { user } = stranger;
+  const who = user === null ? 'a caller whose user is unknown' : `the user ${user}`;
+  if (users.admitsEverybody) return { ...guest, name: `from ${who}`, otherUser: user ?? 'NAME' };
+  throw denied(
+    'user',
+    `without a login, vedette serves only the user who started it, not ${who}. ${letIn(user ?? 'NAME')}. ` +
+      'To let in a proxy, start the dashboard with --public-host NAME (docs/proxy.md)',
+  );
 }
 
 export function createGate(options: GateOptions): Gate {
@@ -211,12 +255,7 @@ export function createGate(options: GateOptions): Gate {
       return { ...NO_TOKEN, role: certificate, name: `a ${certificate}'s certificate, from ${call.remoteAddress}` };
     if (needsTokens)
       throw unauthenticated('a token is needed: set VEDETTE_TOKEN, or send the header "Authorization: Bearer TOKEN"');
-    const proxied = call.headers['forwarded'] ?? call.headers['x-forwarded-for'];
-    if (proxied !== undefined)
-      return { ...NO_TOKEN, role: 'guest', name: `through a proxy, for ${proxied}`, isProxied: true };
-    return isThisMachine(call)
-      ? { ...NO_TOKEN, role: 'local', name: 'this host' }
-      : { ...NO_TOKEN, role: 'guest', name: `from ${call.remoteAddress}` };
+    return withoutLogin(call, options.localUsers);
   }
 
   return {
@@ -240,7 +279,10 @@ export const openGate: Gate = createGate({
 export function callOf({ socket, headers }: IncomingMessage): Call {
   return {
     remoteAddress: socket.remoteAddress,
+    remotePort: socket.remotePort,
     localAddress: socket.localAddress,
+    localPort: socket.localPort,
+    connection: socket,
     certificate: () =>
       socket instanceof TLSSocket && socket.authorized ? roleIn(socket.getPeerCertificate().subject) : null,
     headers,

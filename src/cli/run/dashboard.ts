@@ -57,6 +57,7 @@ import {
 } from '../common/flags.ts';
 import { compileOnlyWhileBusy } from '../common/process/baseline-code.ts';
 import { sizeHeapByLoad } from '../common/process/heap-growth.ts';
+import { allowUserFlag, localUsersOf } from '../common/process/local-users.ts';
 import { logFormatFlag, say, warn } from '../common/process/log.ts';
 import {
   announce,
@@ -83,6 +84,7 @@ export const dashboardCommand: Command = {
     brokers: seedBrokersFlag,
     ...credentialFlags,
     insecure: insecureFlag,
+    'allow-user': allowUserFlag,
     listen: { value: 'ADDR', default: '127.0.0.1:8080', help: 'address for browsers' },
     'public-host': publicHostFlag,
     ...domainFlags,
@@ -137,7 +139,11 @@ function settingsOf(values: Values) {
   const credentials = credentialsOf(values, 'dashboard');
   checkIdentity(credentials);
   const loginProxy = loginProxyOf(values, credentials.certificates !== null);
-  return { seeds, address, publicHosts, basePath, quicPort, credentials, loginProxy, acme: domainSettingsOf(values) };
+  // A public name says that a proxy serves this dashboard, and proxies run as users of their own.
+  const localUsers = localUsersOf(values, publicHosts.length > 0);
+  const access = { needsTokens: credentials.certificates !== null, localUsers };
+  const acme = domainSettingsOf(values);
+  return { seeds, address, publicHosts, basePath, quicPort, credentials, loginProxy, access, acme };
 }
 
 /** An installed dashboard is watched: by systemd for a hang, and by the brokers for its death and its certificates. */
@@ -153,7 +159,7 @@ function beWatched(ask: AskBrokers, certificates: Certificates | null, domain: D
 }
 
 async function runDashboard(values: Values): Promise<number> {
-  const { seeds, address, publicHosts, basePath, quicPort, credentials, loginProxy, acme } = settingsOf(values);
+  const { seeds, address, publicHosts, basePath, quicPort, credentials, loginProxy, access, acme } = settingsOf(values);
   const { certificates } = credentials;
   if (values.switch('check')) return 0;
   if (acme !== null && certificates === null)
@@ -197,7 +203,7 @@ async function runDashboard(values: Values): Promise<number> {
   const askBrokers = createAskBrokers(dashboard.pool, clock, fetchJson);
   const logins = createBrokerLogins(askBrokers, tokens, clock);
   const brokers = createSignOnClient({ pool: dashboard.pool, fetchJson, tokens, clock, warn });
-  const gate = createGate({ tokens, noteUse: logins.noteUse, clock, needsTokens: certificates !== null, warn });
+  const gate = createGate({ tokens, noteUse: logins.noteUse, clock, ...access, warn });
   const login = loginRoutes({ check: gate.check, logins, isEncrypted: certificates !== null, basePath });
   const sessions = startWebTransport({
     host: splitAddress(address).host,

@@ -74,7 +74,7 @@ test.before(async () => {
   await startServer('primary', '--log-bin=log');
   await startServer('copy', '--defaults-file=/run/copy.cnf');
   const addresses = '--peers b=127.0.0.1:7411 --grpc 127.0.0.1:7411 --http 127.0.0.1:7511';
-  await host.start('broker', `vedette broker --id b ${addresses} --shards 1 --data /run/broker`);
+  await host.start('broker', `vedette broker --id b ${addresses} --shards 1 --data /run/broker --allow-user nobody`);
   await host.run(`for s in mysqld copy; do until mariadb -S /run/mysqld/$s.sock -e ''; do sleep 0.2; done; done`);
   await sql(`CREATE DATABASE shop; CREATE TABLE shop.t (id INT PRIMARY KEY, n INT); INSERT INTO shop.t VALUES (1, 0);
     GRANT ALL ON shop.* TO app@localhost IDENTIFIED BY 'app'; GRANT REPLICATION SLAVE ON *.* TO copy@localhost IDENTIFIED BY 'copy'`);

@@ -64,7 +64,7 @@ async function follow(port: number, reason: RegExp, typed = ''): Promise<void> {
 test.before(async () => {
   host = await startServiceHost();
   const addresses = '--peers b=127.0.0.1:7411 --grpc 127.0.0.1:7411 --http 127.0.0.1:7511';
-  await host.start('broker', `vedette broker --id b ${addresses} --shards 1 --data /run/broker`);
+  await host.start('broker', `vedette broker --id b ${addresses} --shards 1 --data /run/broker --allow-user nobody`);
 });
 test.after(() => host.close());
 

@@ -56,7 +56,7 @@ export type Access =
 export type CertificateRole = 'broker' | 'dashboard';
 
 /**
- * The role of a caller. If no tokens are needed, a caller on the same host is `local`, and may do everything. Others, and all that come
+ * The role of a caller. If no tokens are needed, the server's own user is `local`, and may do everything. Other hosts, and all that come
  * through a proxy, are guests: they may do everything that is not for operators or admins.
  */
 export type CallerRole = Role | CertificateRole | 'local' | 'guest';
@@ -125,6 +125,8 @@ export interface Caller {
   readonly tokenText: string | null;
   /** Set for a guest that came through a proxy. */
   readonly isProxied?: true;
+  /** Set for a guest that is another user of this host. */
+  readonly otherUser?: string;
 }
 
 /** The caller for calls that do not come over the network. */
@@ -164,14 +166,22 @@ const ROLE_FOR: Partial<Record<Access, string>> = {
   join: 'admin',
 };
 
+export const letIn = (user: string): string =>
+  `To let in a colleague, start vedette with --allow-user ${user}. A program can send a token from "vedette tokens create"`;
+
 /** @throws VedetteError PERMISSION_DENIED if the caller may not do this. */
-export function checkRole({ role, name, tokenId, isProxied }: Caller, access: Access): void {
+export function checkRole({ role, name, tokenId, isProxied, otherUser }: Caller, access: Access): void {
   if (mayCall(role, access)) return;
   const needed = `this needs a token with the role ${ROLE_FOR[access] ?? access}`;
   if (access === 'broker') throw new VedetteError('PERMISSION_DENIED', "this needs a broker's certificate");
   if (role === 'dashboard' && tokenId === null)
     throw new VedetteError('PERMISSION_DENIED', `${needed}; a dashboard's certificate is not enough`);
   if (tokenId !== null) throw new VedetteError('PERMISSION_DENIED', `${needed}, and ${tokenId} has the role ${role}`);
+  if (otherUser !== undefined)
+    throw new VedetteError(
+      'PERMISSION_DENIED',
+      `changes are accepted only from the user who started vedette, and this request came ${name}. ${letIn(otherUser)}`,
+    );
   throw new VedetteError(
     'PERMISSION_DENIED',
     `changes are accepted only from the server's own host, and this request came ${name}; ` +

@@ -65,6 +65,7 @@ interface Addon {
   accept?: (descriptor: number) => number;
   listSockets?: NativeListSockets;
   listenerLines?: () => string | undefined;
+  socketUser?: (address: string, port: number, peerAddress: string, peerPort: number) => number | null | undefined;
   isClockSynchronized?: () => boolean | undefined;
   kernelClock?: () => KernelClock | undefined;
   /** Missing without glibc. */
@@ -122,6 +123,9 @@ export const nativeListSockets: NativeListSockets | null = addon?.listSockets ??
 
 /** See native/sockets.cc. Undefined without the addon. */
 export const nativeListenerLines = (): string | undefined => addon?.listenerLines?.();
+
+/** See native/sockets.cc. Undefined without the addon; transports/host/socket-user.ts then reads /proc. */
+export const nativeSocketUser: Required<Addon>['socketUser'] = (...ends) => addon?.socketUser?.(...ends);
 
 /** See native/clock.cc. Undefined without the addon; transports/host/systemd.ts then asks systemd. */
 export const nativeIsClockSynchronized = (): boolean | undefined => addon?.isClockSynchronized?.();

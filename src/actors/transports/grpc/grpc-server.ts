@@ -1,5 +1,5 @@
 // The gRPC server of a broker: MonitorService, AdminService, the streams of other brokers, health and reflection.
-import type { Http2Server } from 'node:http2';
+import type { Http2Server, Http2Stream } from 'node:http2';
 import {
   experimental,
   logVerbosity,
@@ -189,6 +189,7 @@ const accessChecks =
         gate
           .admit(access, {
             ...call.getConnectionInfo(),
+            connection: sessionOf(call),
             certificate: () => certificateOf(call),
             headers: headersOf(metadata),
           })
@@ -210,6 +211,10 @@ function headersOf(metadata: Metadata): Headers {
 }
 
 const CHECKED_HEADERS = ['authorization', 'forwarded', 'x-forwarded-for'];
+
+/** grpc-js does not expose the connection of a call. */
+const sessionOf = (call: ServerInterceptingCallInterface): object | undefined =>
+  (call as unknown as { readonly stream: Http2Stream }).stream.session;
 
 const certificateOf = (call: ServerInterceptingCallInterface) =>
   roleIn(call.getAuthContext().sslPeerCertificate?.subject);

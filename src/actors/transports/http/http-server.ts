@@ -237,6 +237,7 @@ const wantsPage = ({ headers }: IncomingMessage): boolean => /\btext\/html\b/.te
 function loginProblem({ headers }: IncomingMessage, error: unknown): string {
   const ofProxy = problemOf(error);
   if (ofProxy !== null) return `#${ofProxy}`;
+  if (error instanceof VedetteError && error.field === 'user') return '#other-user';
   return tokenIn(headers) === undefined ? '' : `#${loginProblemOf(toVedetteError(error))}`;
 }
 

@@ -13,6 +13,7 @@ import { checkExposure, insecureFlag } from '../../common/process/check-exposure
 import { checkNames } from '../../common/process/check-names.ts';
 import { certsFlag, credentialsOf } from '../../common/connect.ts';
 import { checkFlag, type Command, publicHostFlag, storageFlag, type Values } from '../../common/flags.ts';
+import { allowUserFlag, localUsersOf } from '../../common/process/local-users.ts';
 import { logFormatFlag } from '../../common/process/log.ts';
 import { memoryBytesOf } from './memory-flag.ts';
 import { parquetFlag, parquetOf } from './parquet-flag.ts';
@@ -27,6 +28,7 @@ export const brokerFlags: Command['flags'] = {
   'advertise-http': { value: 'ADDR', help: 'HTTP address that others use, if it is not the one of --http' },
   certs: certsFlag,
   insecure: insecureFlag,
+  'allow-user': allowUserFlag,
   'public-host': publicHostFlag,
   data: { value: 'DIR', required: true, help: 'data directory; created if it does not exist' },
   peers: {
@@ -109,7 +111,7 @@ function addressesOf(values: Values, id: BrokerId) {
   if (grpcAddress === httpAddress)
     throw invalidArgument('http', `--grpc and --http both use ${grpcAddress}; change one of them`);
   checkExposure(values, { grpc: grpcAddress, http: httpAddress });
-  return { grpcAddress, httpAddress, publicHosts, self };
+  return { grpcAddress, httpAddress, publicHosts, self, localUsers: localUsersOf(values) };
 }
 
 /** Checks all flags, and writes nothing. @throws VedetteError */

@@ -29,11 +29,12 @@ const loadOpenId = async () => (await import('../../../actors/transports/sign-on
 
 export async function startServers(
   broker: Broker,
-  { grpcAddress, httpAddress, publicHosts, credentials: { certificates } }: Settings,
+  { grpcAddress, httpAddress, publicHosts, localUsers, credentials: { certificates } }: Settings,
   { clock, inspector, peers, snapshots, metrics, faultRoutes }: ServerPorts,
 ) {
   const { tokens } = broker.access;
-  const gate = createGate({ tokens, noteUse: tokens.noteUse, clock, needsTokens: certificates !== null, warn });
+  const needsTokens = certificates !== null;
+  const gate = createGate({ tokens, noteUse: tokens.noteUse, clock, needsTokens, localUsers, warn });
   const audit: Audit = ({ name }, what) => broker.access.record(name, what);
   const grpc = await startGrpcServer({
     address: grpcAddress,

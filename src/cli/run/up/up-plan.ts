@@ -11,6 +11,7 @@ import { parseAddress, parseCount, parseHostNames, parsePowerOfTwo } from '../..
 import { isOn, parseQuicPort, type Values } from '../../common/flags.ts';
 import { passHttpFlags } from '../../common/http-flags.ts';
 import { checkExposure } from '../../common/process/check-exposure.ts';
+import { localUsersOf } from '../../common/process/local-users.ts';
 import { reportsPrograms, scrapeTargets } from '../agent/flags.ts';
 import { allowedLogs } from '../agent/logs.ts';
 import { passServices } from '../agent/services.ts';
@@ -58,6 +59,8 @@ function passEnvironment(values: Values, redis: OwnRedis | null): void {
   // These variables are for commands that talk to another cluster.
   for (const name of ['CERTS', 'TOKEN', 'TOKEN_FILE']) delete process.env[`VEDETTE_${name}`];
   passOtherSystems(values);
+  localUsersOf(values);
+  process.env['VEDETTE_ALLOW_USER'] = values.optional('allow-user') ?? '';
   process.env['VEDETTE_PROGRAMS'] = reportsPrograms(values) ? 'on' : 'off';
   process.env['VEDETTE_LOG_FORMAT'] = values.text('log-format');
 }

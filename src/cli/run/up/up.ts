@@ -18,6 +18,7 @@ import { basePathFlag, type Command, publicHostFlag, quicFlag, storageFlag, type
 import { scrapeHttpFlags } from '../../common/http-flags.ts';
 import { insecureFlag } from '../../common/process/check-exposure.ts';
 import { checkFree } from '../../common/process/check-free.ts';
+import { allowUserFlag } from '../../common/process/local-users.ts';
 import { logFormatFlag } from '../../common/process/log.ts';
 import { announce, fail, hint, randomName, stopSignal } from '../../common/process/process.ts';
 import { protectData } from '../../common/process/protect-data.ts';
@@ -68,6 +69,7 @@ export const upCommand: Command = {
     'public-host': publicHostFlag,
     'base-path': basePathFlag,
     insecure: insecureFlag,
+    'allow-user': allowUserFlag,
     quic: quicFlag,
     'grpc-base': { value: 'PORT', default: '7410', help: 'broker i listens for gRPC on 127.0.0.1:PORT+i' },
     'http-base': {
