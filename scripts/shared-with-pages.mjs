@@ -52,6 +52,7 @@ export const SHARED_WITH_PAGES = [
   'src/core/features/saved-dashboards/units.ts',
   'src/core/features/saved-dashboards/variable-syntax.ts',
   'src/core/features/saved-dashboards/variables.ts',
+  'src/core/features/sign-on/host-token.ts',
   'src/core/features/sign-on/roles.ts',
   'src/core/host/log-search/priorities.ts',
   'src/core/host/services/catalog.ts',

@@ -245,6 +245,7 @@ export function createGate(options: GateOptions): Gate {
         ...(token.person && { person: token.person }),
         hosts: hostsOf(token),
         ...(token.labels && { labels: token.labels }),
+        ...(token.runsChecks !== undefined && { runsChecks: token.runsChecks }),
         tokenId: id,
         tokenText,
         ...(token.name !== '' && { tokenName: token.name }),

@@ -21,7 +21,8 @@ import { mountFlag } from '../common/files/mounts.ts';
 import { randomName, reloadOnHangUp, stopSignal } from '../common/process/process.ts';
 import { protectData } from '../common/process/protect-data.ts';
 import { configFileOf, prometheusVersionFlag } from '../run/agent/scrape-config.ts';
-import { createToken, needsCertificates } from '../install/set-up-server.ts';
+import { createToken } from '../install/create-token.ts';
+import { needsCertificates } from '../install/set-up-server.ts';
 import { ownProgram } from '../run/up/children.ts';
 import { DASHBOARD_PORT, DATA } from './places.ts';
 import { stackFilesOf } from './stack-files.ts';
@@ -169,7 +170,8 @@ async function runServe(values: Values): Promise<number> {
       }),
     renewCertificates: () => renewCertificates(settings),
     findBroker: () => findBrokers({ ...values, text: () => GRPC }, { token: null, certificates }),
-    createToken,
+    // The agent scrapes the whole stack.
+    createToken: (ask, role, name) => createToken(ask, role, name, role === 'agent' ? { hosts: ['*'], runsChecks: true } : undefined),
     openPort: (access) => openPrometheusPort({ ...settings, ...access, broker: HTTP, warn }),
   });
 }

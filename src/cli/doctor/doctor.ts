@@ -12,6 +12,7 @@ import { fetchCoverage } from '../manage/services/fetch-coverage.ts';
 import { checkBrokers } from './check-brokers.ts';
 import { checkCertificates, checkDisk, checkFileLimit, checkService, checkTimeSync } from './check-host.ts';
 import { checkCoverage, checkLogCounts, checkOwnServices } from './check-services.ts';
+import { checkTokens } from './check-tokens.ts';
 import { checkHeartbeat, checkUpkeep } from './check-upkeep.ts';
 import { SUMMARIES } from '../summaries.ts';
 import { printAnswer } from '../common/print/output.ts';
@@ -87,6 +88,7 @@ async function checkCluster(values: Values): Promise<Finding[]> {
   return [
     ...(await asking.then(checkUpkeep).catch((error) => [unchecked('upkeep', 'backups and certificates', error)])),
     await asking.then(checkHeartbeat).catch((error) => unchecked('heartbeat', 'the receivers', error)),
+    ...(await asking.then(checkTokens).catch((error) => [unchecked('tokens', 'the tokens', error)])),
     ...(await asking.then(fetchCoverage).then(checkCoverage, (error) => [unchecked('watching', 'services', error)])),
   ];
 }

@@ -5,11 +5,12 @@
 //                                      /opt/vedette                               the program, if it has its own Node.js
 //
 // Running it again changes the flags that are given and keeps the others. With a newer program, that is an upgrade.
-import { type Command, type Flag, type Values, withDefaults } from '../common/flags.ts';
+import { type Command, type Flag, parseFlags, type Values, withDefaults } from '../common/flags.ts';
+import { followFlags } from './agent-token.ts';
 import { carryOut, report } from './carry-out.ts';
 import { checkAgentToken } from './check-token.ts';
 import { reportCertificate } from './domain-wait.ts';
-import { installedRoles, readSettings } from './installed.ts';
+import { installedRoles, installedSettings, readSettings } from './installed.ts';
 import { describePlan } from './plan.ts';
 import { warnOfRetention } from './retention-warnings.ts';
 import { checkRoot, CHOICES, isRole, noRole, type Role, SERVER } from './roles.ts';
@@ -57,6 +58,11 @@ function watchOf(config: string | undefined): string {
   }
 }
 
+const withToken = (values: Values, token: string): Values => ({
+  ...values,
+  optional: (name) => (name === 'token' ? token : name === 'token-file' ? undefined : values.optional(name)),
+});
+
 async function install(role: Role, service: Service, values: Values): Promise<number> {
   const onlyPrint = values.switch('print');
   if (!onlyPrint) checkRoot();
@@ -70,7 +76,13 @@ async function install(role: Role, service: Service, values: Values): Promise<nu
   }
   await service.checkAddresses(values);
   const others = installedRoles().filter((other) => other !== role);
-  await carryOut(role, plan, others, values.switch('keep-stopped'));
+  const isOnServer = role === 'agent' && installedRoles().includes('agent') && others.includes('broker');
+  const renewal = isOnServer
+    ? await followFlags(parseFlags(service.command, [], {}), values, installedSettings(['broker'])[0])
+    : undefined;
+  const token = renewal?.flags['token'];
+  await carryOut(role, token ? service.plan(withToken(values, token)) : plan, others, values.switch('keep-stopped'));
+  await renewal?.revokeOld();
   await reportCertificate(values);
   if (role === 'agent') report(await watchedText());
   return 0;

@@ -79,6 +79,8 @@ export async function openService(role: Role): Promise<Service> {
       if (value !== undefined && (value !== preset || overrides))
         chosen.set(name, isPath(name, value) ? resolve(value) : value);
     }
+    // A token is bound to this id, so it must outlast a change of the hostname.
+    if (role === 'agent' && values.isSet('host-id')) chosen.set('host-id', values.text('host-id'));
     return chosen;
   }
   return {

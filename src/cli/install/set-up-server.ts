@@ -2,9 +2,7 @@
 // Each step looks at what is there, so a run that has failed can be repeated.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { idIn } from '../../actors/cluster/access/tokens.ts';
-import { TOKEN_NAME_LENGTH_MAX } from '../../actors/base/api/caller.ts';
 import { createNodeDisk } from '../../actors/base/stores/disk/node-disk.ts';
 import { waitingFiles } from '../../actors/storage/history/parquet/old-files.ts';
 import { createRealClock } from '../../streams/time/real-clock.ts';
@@ -15,12 +13,14 @@ import { limits } from '../../core/base/limits.ts';
 import { splitAddress } from '../../core/base/text/units.ts';
 import { toUrl } from '../../core/base/net/url.ts';
 import { createCertificates } from '../manage/access/certs.ts';
-import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
+import { findBrokers } from '../common/ask-brokers.ts';
 import { checkNames, isFromOtherAuthority, missingNames } from '../common/process/check-names.ts';
 import { credentialsOf } from '../common/connect.ts';
 import type { Values } from '../common/flags.ts';
 import { checkHeartbeat } from '../doctor/check-upkeep.ts';
 import { watchConversion } from './conversion-wait.ts';
+import { renewAgentToken } from './agent-token.ts';
+import { createToken, retry } from './create-token.ts';
 import { broughtName } from './dashboard-url.ts';
 import type { Settings } from './installed.ts';
 import type { Role } from './roles.ts';
@@ -33,9 +33,6 @@ export interface ServerPorts {
   install(role: Role, flags: Settings): Promise<void>;
   report(line: string): void;
 }
-
-const RETRY_FOR_MS = 90_000;
-const RETRY_EVERY_MS = 500;
 
 /** @returns the text that tells the user how to log in. */
 export async function setUpServer(plan: ServerPlan, facts: ServerFacts, ports: ServerPorts): Promise<string> {
@@ -53,17 +50,18 @@ export async function setUpServer(plan: ServerPlan, facts: ServerFacts, ports: S
     ...asBroker,
     text: (name) => (name === 'brokers' ? plan.local : asBroker.text(name)),
   });
-  async function tokenFor(role: 'agent' | 'dashboard'): Promise<Settings> {
+  function tokenOf(role: Role): string | null {
     const installed = facts.installed[role];
-    const own = installed === undefined ? null : credentialsOf(installed).token;
-    if (tokens.some(({ id }) => id === idIn(own ?? ''))) return {};
-    return { token: await createToken(ask, role, `${role} of ${facts.hostname}`) };
+    return installed === undefined ? null : credentialsOf(installed).token;
   }
+  const needsToken = hasOtherAuthority(plan) && !tokens.some(({ id }) => id === idIn(tokenOf('dashboard') ?? ''));
   await ports.install('dashboard', {
     ...flags.dashboard,
-    ...(hasOtherAuthority(plan) && (await tokenFor('dashboard'))),
+    ...(needsToken && { token: await createToken(ask, 'dashboard', `dashboard of ${facts.hostname}`) }),
   });
-  await ports.install('agent', { ...flags.agent, ...(await tokenFor('agent')) });
+  const renewal = await renewAgentToken(ask, tokens, tokenOf('agent'), ports.valuesOf('agent', flags.agent));
+  await ports.install('agent', { ...flags.agent, ...renewal.flags });
+  await renewal.revokeOld();
   const heartbeat = await retry(() => checkHeartbeat(ask));
   const hasDomain = ports.valuesOf('dashboard', flags.dashboard).optional('domain') !== undefined;
   const url = toUrl(plan.url);
@@ -116,38 +114,6 @@ export function needsCertificates({
   if (!hasKey) checkNames(certificates, [advertised]);
   const expiresSoon = (certificates.expiresMs() ?? 0) - Date.now() < limits.certificates.warnBeforeMs;
   return hasKey && (expiresSoon || missingNames(certificates, names).length > 0);
-}
-
-/** Repeats a request, because the broker of a small server answers late while the services start. */
-async function retry<T>(request: () => Promise<T>, isBusy = () => false): Promise<T> {
-  let deadline = performance.now() + RETRY_FOR_MS;
-  for (;;) {
-    try {
-      return await request();
-    } catch (error) {
-      if (isBusy()) deadline = performance.now() + RETRY_FOR_MS;
-      if (performance.now() > deadline) throw error;
-      await sleep(RETRY_EVERY_MS);
-    }
-  }
-}
-
-/** A request without an answer may have made a token that nobody has. That one is revoked before the next attempt. */
-export async function createToken(
-  ask: AskBrokers,
-  role: 'agent' | 'admin' | 'dashboard' | 'viewer',
-  fullName: string,
-): Promise<string> {
-  const name = fullName.slice(0, TOKEN_NAME_LENGTH_MAX);
-  let before: readonly string[] | undefined;
-  return retry(async () => {
-    const { tokens } = await ask('GET /api/v1/tokens');
-    const ids = tokens.filter((each) => each.role === role && each.name === name).map(({ id }) => id);
-    const known = (before ??= ids);
-    for (const id of ids.filter((each) => !known.includes(each)))
-      await ask('DELETE /api/v1/tokens/{id}', { params: { id } });
-    return (await ask('POST /api/v1/tokens', { body: { role, name } })).token;
-  });
 }
 
 /** Waits until the broker's cluster can make changes. */

@@ -14,6 +14,7 @@ import type { Json } from '../../../src/actors/base/api/table/json.ts';
 import { readIdentity } from '../../../src/actors/base/stores/identity.ts';
 import { createNodeDisk } from '../../../src/actors/base/stores/disk/node-disk.ts';
 import { type Command, parseFlags } from '../../../src/cli/common/flags.ts';
+import { followFlags } from '../../../src/cli/install/agent-token.ts';
 import type { Settings } from '../../../src/cli/install/installed.ts';
 import { type Role, ROLES } from '../../../src/cli/install/roles.ts';
 import { planServer } from '../../../src/cli/install/server-plan.ts';
@@ -92,6 +93,7 @@ function createServer(number: number) {
     listen,
     certs,
     valuesOf,
+    install,
     installServer,
     stop: () => Promise.all(ROLES.map(stop)),
   };
@@ -150,6 +152,25 @@ test('running it again keeps the flags, the certificates and the tokens', async 
   assert.equal(kept(), before);
   assert.is(one.valuesOf('broker', {}).text('retention'), '30d');
   await until('the token works', async () => (await get(one, '/api/v1/hosts')) !== null, WAIT_MS);
+});
+
+const agentTokens = async () =>
+  (await get<Json<'TokenList'>>({ listen: one.http }, '/api/v1/tokens'))?.tokens.filter(({ role }) => role === 'agent');
+
+test("the token of the server's agent is bound to it, and follows its flags", async () => {
+  assert.equal((await agentTokens())?.map(({ hosts }) => hosts.slice(0, 2)), [['server-1', 'server-1:*']]);
+  await one.installServer('--label', 'zone=a');
+  assert.equal((await agentTokens())?.map(({ labels }) => labels?.['zone']), ['a']);
+
+  // As `vedette install agent --scrape-config` does.
+  const flags = { 'scrape-config': join(one.certs, '../prometheus.yml') };
+  writeFileSync(flags['scrape-config'], 'scrape_configs: []');
+  const renewal = await followFlags(one.valuesOf('agent', {}), one.valuesOf('agent', flags), { certs: one.certs, grpc: one.grpc });
+  await one.install('agent', { ...flags, ...renewal.flags });
+  await renewal.revokeOld();
+  assert.equal((await agentTokens())?.map(({ hosts }) => hosts), [['server-1', '*']]);
+  const sinceMs = Date.now();
+  await until('a later row', async () => (timesIn(await rowsOf(one, Date.now())).at(-1) ?? 0) > sinceMs, WAIT_MS);
 });
 
 test('two more servers join, and every shard gets three replicas', async () => {

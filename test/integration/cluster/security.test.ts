@@ -4,7 +4,7 @@
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { copyFileSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import { createServer as createHttpServer, type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
 import { connect, createSecureServer } from 'node:http2';
 import { Agent, request } from 'node:https';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
@@ -28,6 +28,7 @@ import { createAuthority, createSelfSigned } from '../../../src/actors/transport
 import { createFetchJson } from '../../../src/cli/common/fetch-json.ts';
 import type { VedetteError } from '../../../src/core/base/errors.ts';
 import { limits } from '../../../src/core/base/limits.ts';
+import { rightsOfHost } from '../../../src/core/features/sign-on/host-token.ts';
 import { createRandom } from '../../../src/streams/random.ts';
 import { createRealClock } from '../../../src/streams/time/real-clock.ts';
 import { freePortBase } from '../../../scenarios/engine/live/ports.ts';
@@ -487,6 +488,99 @@ test('an agent gets the secrets of a check only for the labels that its token is
     { role: 'agent', labels: { region: 'x'.repeat(5_000) } },
   ])
     assert.is((await ask(admin.token, broker, '/api/v1/tokens', 'POST', wrong)).status, 400);
+});
+
+const hostToken = (name: string, labels: Record<string, string> = {}, runsChecks = false) =>
+  create({ role: 'agent', name: `agent of ${name}`, ...rightsOfHost({ name, labels, runsChecks }) });
+
+test("a host's token gets checks only if it was made for that, and cannot choose labels or names to get more", async () => {
+  const checks = { any: {}, named: { 'host.name': 'app-1' }, other: { 'host.name': 'db-9' }, vault: { zone: 'vault' } };
+  for (const [name, from] of Object.entries(checks))
+    await ask(admin.token, broker, `/api/v1/checks/${name}`, 'PUT', { url: 'http://me:secret@127.0.0.1:9/', from });
+  let sequence = 0;
+  async function namesFor({ token }: Created, labels: Record<string, string>, hostId = 'app-1'): Promise<string> {
+    const clients = createMonitorClients(withToken(token));
+    const asked = clients.get(grpc).syncChecks({ hostId, agentId: 'a', sequence: ++sequence, labels });
+    const answer = await asked.catch((error: VedetteError) => error.message).finally(() => clients.close());
+    if (typeof answer === 'string') return answer;
+    return answer.checks.map(({ name }) => name ?? '').toSorted((a, b) => a.localeCompare(b)).join();
+  }
+  for (const plain of [await hostToken('app-1', { zone: 'vault' }), await create({ role: 'agent', hosts: ['app-1'] })])
+    assert.match(await namesFor(plain, { zone: 'vault' }), 'this token was not made for running checks');
+  const runner = await hostToken('app-1', {}, true);
+  for (const [name, wanted] of [
+    ['db-9', 'any'],
+    ['app-1', 'any,named'],
+  ] as const) {
+    const got = () => namesFor(runner, { zone: 'vault', 'host.name': name });
+    await until('it has its checks', async () => (await got()) !== '', 30_000);
+    assert.is(await got(), wanted);
+  }
+  for (const host of ['db-9', 'app-1:2', 'localhost:2'])
+    assert.is(await namesFor(runner, {}, host), `this token runs checks for app-1, not for ${host}`);
+  for (const name of Object.keys(checks)) await ask(admin.token, broker, `/api/v1/checks/${name}`, 'DELETE');
+});
+
+test("a host's token sends samples, annotations and the calls of scheduled jobs only for that host", async () => {
+  const { token } = await hostToken('app-*');
+  const sample = (host: string) => ({
+    resourceMetrics: [
+      {
+        resource: { attributes: [{ key: 'host.name', value: { stringValue: host } }] },
+        scopeMetrics: [{ metrics: [{ name: 'x', gauge: { dataPoints: [{ timeUnixNano: `${Date.now()}000000`, asDouble: 1 }] } }] }],
+      },
+    ],
+  });
+  const own = await hostToken('app-2');
+  for (const [name, host] of Object.entries({ own: 'app-2', foreign: 'db-9', loose: '' }))
+    await ask(admin.token, broker, `/api/v1/checks/${name}`, 'PUT', { heartbeat: '1h', host });
+  for (const address of [broker, dashboard]) {
+    const post = async (path: string, body = {}) => (await ask(own.token, address, path, 'POST', body)).status;
+    for (const [host, job, status] of [
+      ['app-2', 'own', 200],
+      ['db-9', 'foreign', 403],
+      ['app-22', 'loose', 403],
+    ] as const) {
+      assert.is(await post('/otlp/v1/metrics', sample(host)), status, host);
+      assert.is(await post('/api/v1/annotations', { text: 'deployed', hosts: [host] }), status, host);
+      assert.is(await post(`/api/v1/checks/${job}/ping`), status, job);
+    }
+    assert.is((await ask(token, address, '/otlp/v1/metrics', 'POST', sample('app-2'))).status, 403, 'a name is no glob');
+  }
+});
+
+test("with a host's token, an agent's own targets and checks arrive, and no other host's", async () => {
+  const page = createHttpServer((_, response) => response.setHeader('Content-Type', 'text/plain').end('orders 7\n'));
+  await once(page.listen(0, '127.0.0.1'), 'listening');
+  const target = `127.0.0.1:${(page.address() as AddressInfo).port}`;
+  const targets = [{}, { instance: 'app-3:9100' }, { instance: 'db-9:9100' }].map((labels) => ({ targets: [target], labels }));
+  const config = { global: { scrape_interval: '1s' }, scrape_configs: [{ job_name: 'file', static_configs: targets }] };
+  writeFileSync(join(data, 'prometheus.yml'), JSON.stringify(config));
+  await ask(admin.token, broker, '/api/v1/checks/shop', 'PUT', { url: `http://${target}/`, from: { zone: 'a' }, every: '1s' });
+  const { token } = await hostToken('app-3', { zone: 'a' }, true);
+  const agent = startVedette(
+    ...['agent', '--brokers', grpc, '--certs', directory, '--token', token, '--data', join(data, 'app-3')],
+    ...['--host-id', 'app-3', '--label', 'zone=a', '--run-checks', '--watch', 'basic', '--scrape-interval', '1s'],
+    ...['--scrape', `flag=http://${target}/`, '--scrape-config', join(data, 'prometheus.yml')],
+  );
+  processes.push(agent);
+  const read = async (path: string) => JSON.stringify((await ask(admin.token, broker, path)).body);
+  const instances = async () => (await read('/prometheus/api/v1/query?query=orders')).match(/(?<="instance":")[^"]+/g) ?? [];
+  await until('its targets have arrived', async () => (await instances()).length >= 3, 30_000);
+  await until('the check is up', async () => (await read('/api/v1/checks/shop')).includes('"state":"up"'), 30_000);
+  await until('the agent tells of the refusal', () => agent.output().includes('not for db-9:9100'), 30_000);
+  assert.equal(new Set(await instances()), new Set([target, 'app-3', 'app-3:9100']));
+  agent.child.kill();
+  await ask(admin.token, broker, '/api/v1/checks/shop', 'DELETE');
+  page.close().closeAllConnections();
+});
+
+test('doctor names the tokens that can do more than serve their hosts', async () => {
+  const [wide, bound] = [await create({ role: 'agent', name: 'fleet' }), await hostToken('app-4', {}, true)];
+  const doctor = startVedette('doctor', '--brokers', grpc, '--certs', directory, '--data', data);
+  await doctor.closed;
+  assert.match(doctor.output(), new RegExp(`report for every host, and get the secrets of every check: .*${wide.id} \\(fleet\\)`));
+  assert.not.match(doctor.output(), bound.id);
 });
 
 test('an agent whose token names no hosts cannot report for a broker', () => {

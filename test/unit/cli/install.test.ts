@@ -12,7 +12,7 @@ import { withNginxLines } from '../../../src/cli/install/beside-web-server.ts';
 import { planInstall } from '../../../src/cli/install/plan.ts';
 import { planServer, type ServerFacts } from '../../../src/cli/install/server-plan.ts';
 import { openService } from '../../../src/cli/install/service.ts';
-import { createToken } from '../../../src/cli/install/set-up-server.ts';
+import { createToken } from '../../../src/cli/install/create-token.ts';
 import { KEEP_TAILS } from '../../../src/cli/install/unit.ts';
 import { choicesComment } from '../../../src/cli/install/watched.ts';
 import { tempDirectory } from '../../support/temp.ts';

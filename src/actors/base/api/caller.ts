@@ -113,8 +113,10 @@ export interface Caller {
   readonly name: string;
   /** The hosts that an agent may report for: names and globs. Empty: all. */
   readonly hosts: readonly string[];
-  /** The labels that an agent's token is bound to; missing if there are none. */
-  readonly labels?: Readonly<Record<string, string>>;
+  /** The labels that an agent's token is bound to; missing if the agent may state any. */
+  readonly labels?: Readonly<Record<string, string>> | undefined;
+  /** Set if an agent's token is bound (cluster/access/agent-rights.ts). */
+  readonly runsChecks?: boolean | undefined;
   /** The id of the token; null if there was none. */
   readonly tokenId: string | null;
   /** The name of the token; missing if it has none. */

@@ -17,6 +17,8 @@ export interface CallContext {
   readonly hosts?: readonly string[];
   /** The labels that the caller's token is bound to. */
   readonly labels?: Readonly<Record<string, string>> | undefined;
+  /** Set if that token is bound (cluster/access/agent-rights.ts). */
+  readonly runsChecks?: boolean | undefined;
   /** Aborted when the caller has left. */
   readonly signal?: AbortSignal | undefined;
 }

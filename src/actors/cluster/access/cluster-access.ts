@@ -10,6 +10,7 @@ import { MINUTE_MS } from '../../../core/base/text/units.ts';
 import { timeRange } from '../../../streams/time/clock.ts';
 import { repeat } from '../../../streams/time/repeat.ts';
 import { type DocumentPorts, type DocumentStore, openStore } from '../control/document-store.ts';
+import { storedRights } from './agent-rights.ts';
 import { openLastUse } from './last-use.ts';
 import { createUseReporter } from './use-reporter.ts';
 import { createLogins, loginKind, type Logins, type StoredLogin } from './logins.ts';
@@ -129,15 +130,14 @@ export function createClusterAccess(ports: ClusterAccessPorts): ClusterAccess {
         // Shared, because every open stream subscribes to this.
         share(),
       ),
-      async create({ role, name = '', hosts = [], labels = {}, expires }) {
-        const isBound = Object.keys(labels).length > 0;
+      async create(request) {
+        const { role, name = '', labels = {}, expires } = request;
         checkBoundLabels(labels);
         const id = hashOf(newSecret()).slice(0, ID_LENGTH);
         const { token, hash } = mintToken(id, newSecret);
         const createdMs = clock.now();
         const end = expires !== undefined && { expiresMs: createdMs + lifetimeOf(expires, limits.access.tokenMaxMs) };
-        const rights = { role, hosts, ...(isBound && { labels }) };
-        await documents.write(id, { id, ...rights, name, hash, createdMs, ...end }, 0);
+        await documents.write(id, { id, role, ...storedRights(request), name, hash, createdMs, ...end }, 0);
         return { id, token, ...end };
       },
       list: () =>

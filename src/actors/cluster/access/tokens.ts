@@ -3,13 +3,11 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import type { Observable } from 'rxjs';
 import { labelsOf } from '../../../core/base/fields.ts';
 import { cached } from '../../../core/base/cached.ts';
-import type { Labels } from '../../../core/data/model/labels.ts';
 import type { ServedKind } from '../../../core/features/control/document-kind.ts';
 import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { formerHostId, instanceName } from '../../../core/base/instances.ts';
 import { FOLLOWER_HOST } from '../../../core/host/kubernetes/rule-source.ts';
-import { labelOf, matchStatedLabels } from '../../../core/data/model/names.ts';
 import { matchHosts, NO_HOST } from '../../../core/data/model/own-hosts.ts';
 import { durationOf, durationText } from '../../../core/base/text/units.ts';
 import { type Role, TOKEN_HOST_LENGTH_MAX, TOKEN_NAME_LENGTH_MAX, TOKEN_ROLES } from '../../base/api/caller.ts';
@@ -95,7 +93,7 @@ const areHosts = (value: unknown): value is readonly string[] =>
 
 /** Parses a token as the control group stores it. @throws VedetteError INVALID_ARGUMENT */
 export function parseToken(id: string, document: unknown): Token {
-  const { role, name = '', hosts, labels, hash, createdMs, expiresMs } = fieldsOf(document);
+  const { role, name = '', hosts, labels, runsChecks, hash, createdMs, expiresMs } = fieldsOf(document);
   const isHash = typeof hash === 'string' && HASH.test(hash);
   const isEnd = expiresMs === undefined || typeof expiresMs === 'number';
   if (isRole(role) && isEnd && isName(name) && areHosts(hosts) && isHash && typeof createdMs === 'number')
@@ -105,6 +103,7 @@ export function parseToken(id: string, document: unknown): Token {
       name,
       hosts,
       ...(labels !== undefined && { labels: labelsOf(labels) }),
+      ...(typeof runsChecks === 'boolean' && { runsChecks }),
       hash,
       createdMs,
       ...(expiresMs !== undefined && { expiresMs }),
@@ -128,8 +127,11 @@ export const tokenKind: ServedKind<Token, '/api/v1/tokens'> = {
 const ALL_HOSTS: readonly string[] = ['*', NO_HOST];
 
 /** The hosts that the owner of a token may report for. Empty: all. */
-export const hostsOf = ({ role, hosts }: Pick<Token, 'role' | 'hosts'>): readonly string[] =>
-  role === 'rules' ? [FOLLOWER_HOST] : role === 'agent' && hosts.length === 0 ? ALL_HOSTS : hosts;
+export function hostsOf({ role, hosts }: Pick<Token, 'role' | 'hosts'>): readonly string[] {
+  if (role === 'rules') return [FOLLOWER_HOST];
+  if (role === 'agent' && hosts.length === 0) return ALL_HOSTS;
+  return hosts.includes('*') ? [...hosts, NO_HOST] : hosts;
+}
 
 /**
  * Returns a function that tells whether an agent may report for a host.
@@ -148,23 +150,4 @@ export function hostCheck(hosts: readonly string[]): (host: string) => void {
     if (isAllowed(host)) return;
     throw new VedetteError('PERMISSION_DENIED', `this token reports for ${hosts.join(', ')}, not for ${host}`);
   };
-}
-
-/**
- * Returns those of an agent's labels that its token is bound to. The others are dropped, because the agent could make them up.
- * @throws VedetteError PERMISSION_DENIED if it lacks one of them, or has another value.
- */
-export function vouchedLabels(stated: Labels, bound: Labels): Labels {
-  return Object.fromEntries(
-    Object.entries(bound).map(([name, pattern]) => {
-      const value = labelOf(stated, name) ?? '';
-      if (matchStatedLabels({ [name]: pattern }, labelOf)(stated)) return [name, value];
-      const has = value === '' ? 'no such label' : `${name}=${value}`;
-      throw new VedetteError(
-        'PERMISSION_DENIED',
-        `this token runs checks only for agents with --label ${name}=${pattern}, and this agent has ${has}`,
-        { field: 'labels' },
-      );
-    }),
-  );
 }

@@ -57,7 +57,7 @@ export const checkRoutes = (checks: Checks): Route[] => [
   }),
   ...PINGS.flatMap((path) => [`GET ${path}`, `POST ${path}`] as const).map((key) =>
     route(key, async (request) =>
-      checks.jobs.ping(request.params, failureOfCall(request)).catch((error: unknown) => {
+      checks.jobs.ping({ ...request.params, caller: request.caller }, failureOfCall(request)).catch((error: unknown) => {
         throw errorForCaller(key, error);
       }),
     ),

@@ -14,15 +14,23 @@ import type { Millis } from '../../../core/base/ids.ts';
 import { isObject } from '../../../core/base/is-object.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { withTimeout } from '../../../streams/time/with-timeout.ts';
+import type { Caller } from '../../base/api/caller.ts';
+import { checkJobHost } from '../../cluster/access/agent-rights.ts';
 import type { Json } from '../../base/api/table/json.ts';
 import { type DocumentPorts, missingDocument, openStore } from '../../cluster/control/document-store.ts';
 import { nextStart } from './schedule.ts';
 import { keepUntoldFailures, type UntoldPorts } from './untold-failures.ts';
 
+interface JobCall {
+  readonly name: string;
+  readonly secret?: string;
+  readonly caller?: Caller | undefined;
+}
+
 /** Promises reject only with a VedetteError. */
 export interface Jobs {
   /** Resolves when a quorum has the call. Without `secret`, the caller must have been admitted. */
-  ping(call: { readonly name: string; readonly secret?: string }, failure?: JobFailure): Promise<Json<'Ping'>>;
+  ping(call: JobCall, failure?: JobFailure): Promise<Json<'Ping'>>;
   lastCall(name: string, stored: StoredCheck): Ping | undefined;
   deadlines(name: string, stored: StoredCheck, job: JobCheck): Deadlines;
   /** Creates the shared key if a job needs it. If that fails, jobs have no URL until the next time. */
@@ -101,7 +109,7 @@ export function createJobs(ports: JobsPorts, checks: () => ReadonlyMap<string, S
     lastCall,
     deadlines,
     stop: () => untoldFailures.stop(),
-    async ping({ name, secret }, reported) {
+    async ping({ name, secret, caller = {} }, reported) {
       const atMs = Math.floor(clock.now());
       const failure = reported && failureText(reported);
       let triedMs: number | undefined;
@@ -109,6 +117,7 @@ export function createJobs(ports: JobsPorts, checks: () => ReadonlyMap<string, S
         await caughtUp();
         if (secret !== undefined) checkSecret(name, secret);
         const [stored, job] = jobNamed(name);
+        checkJobHost(name, stored.check.host, caller);
         const last = lastCall(name, stored);
         // Each call is an entry in the log, and a script may call in a loop.
         const isOvertaken = attempt > 1 && last?.atMs !== triedMs;

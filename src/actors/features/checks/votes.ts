@@ -8,7 +8,7 @@ import { limits } from '../../../core/base/limits.ts';
 import { vedette } from '../../../core/data/proto/proto.ts';
 import type { TokenHosts } from '../../../core/data/cluster/spare-room.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
-import { hostCheck, vouchedLabels } from '../../cluster/access/tokens.ts';
+import { labelsForChecks } from '../../cluster/access/agent-rights.ts';
 import type { Leader, LeaderHandlers } from '../../base/api/leader.ts';
 
 export interface Votes extends LeaderHandlers<'syncChecks' | 'readVotes'> {
@@ -56,11 +56,11 @@ export function createVotes({ checks, leader, tokenHosts, clock }: VotesPorts): 
       answer: async ({ names }) => ({ votes: JSON.stringify([...verdicts(names.slice(0, limits.checks.max))]) }),
     },
     syncChecks: {
-      admit(stated, { hosts = [], labels: bound }, next) {
-        hostCheck(hosts)(parseHostId(stated.hostId, 'host_id'));
+      admit(stated, caller, next) {
+        const hostId = parseHostId(stated.hostId, 'host_id');
         checkHostLabels(stated.labels, 'labels');
         const request = vedette.v1.SyncChecksRequest.create(stated);
-        if (bound !== undefined) request.labels = vouchedLabels(stated.labels, bound);
+        request.labels = labelsForChecks(hostId, stated.labels, caller);
         return next(request);
       },
       answer: async (request) => roster().hear(request, checks(), clock.monotonic()),

@@ -226,6 +226,7 @@ function contextOf(call: { readonly metadata: { get(key: string): unknown[] }; g
     connection: call.getPeer(),
     hosts: callers.get(call.metadata)?.hosts ?? [],
     labels: callers.get(call.metadata)?.labels,
+    runsChecks: callers.get(call.metadata)?.runsChecks,
   };
 }
 

@@ -1,4 +1,5 @@
 // `vedette tokens`: creates, lists and revokes the tokens that identify people, agents and programs.
+import { excessOf, storedRights } from '../../../actors/cluster/access/agent-rights.ts';
 import { hasExpired, idIn } from '../../../actors/cluster/access/tokens.ts';
 import { didYouMean } from '../../../core/base/text/did-you-mean.ts';
 import { invalidArgument } from '../../../core/base/errors.ts';
@@ -44,6 +45,7 @@ export const tokensCommand: Command = {
       repeats: true,
       help: "create: binds an agent's token to a label, such as region=eu; only these labels then count for the from of checks",
     },
+    'run-checks': { help: 'create: a token with --hosts may run checks, and gets their secrets; --label implies this' },
     json: JSON_FLAG,
   },
   async run(values) {
@@ -77,9 +79,11 @@ async function create(ask: AskBrokers, values: Values): Promise<Created> {
     expires: values.optional('expires'),
     hosts,
     ...(label !== undefined && { labels: boundLabels(label) }),
+    ...(values.switch('run-checks') && { runsChecks: true }),
   } as Json<'NewToken'>;
   const created = await ask('POST /api/v1/tokens', { body });
-  if (role === 'agent' && hosts.length === 0) hint('This token may report for every host. To limit it, use --hosts');
+  const excess = excessOf({ role: body.role, ...storedRights(body) });
+  if (excess.length > 0) hint(`This token may ${excess.join(', and ')}. To limit it, use --hosts`);
   return created;
 }
 
@@ -104,6 +108,13 @@ async function revoke(ask: AskBrokers, _: Values, given = ''): Promise<{ readonl
 
 const timeText = (ms: number | undefined): string => (ms === undefined ? '–' : new Date(ms).toLocaleString('sv'));
 
+function checksText({ labels, runsChecks }: Pick<Json<'Token'>, 'labels' | 'runsChecks'>): string {
+  if (runsChecks === false) return 'none';
+  if (labels === undefined) return 'all';
+  const pairs = Object.entries(labels).map((label) => label.join('='));
+  return pairs.join(', ') || 'without labels';
+}
+
 function textOf(answer: object): string {
   // Prints nothing else, so that scripts can store the token.
   if ('token' in answer) return `${String(answer.token)}\n`;
@@ -111,17 +122,13 @@ function textOf(answer: object): string {
   const { tokens } = answer as Listed;
   if (tokens.length === 0) return 'There are no tokens.\n';
   return table(
-    ['id', 'role', 'name', 'hosts', 'labels', 'created', 'last used', 'expires', 'login by'],
-    tokens.map(({ id, role, name, hosts, labels = {}, createdMs, ...token }) => [
+    ['id', 'role', 'name', 'hosts', 'checks', 'created', 'last used', 'expires', 'login by'],
+    tokens.map(({ id, role, name, hosts, createdMs, ...token }) => [
       cell(id),
       cell(role),
       cell(name || '–'),
       cell(hosts.join(', ') || (role === 'agent' ? 'all' : '–')),
-      cell(
-        Object.entries(labels)
-          .map((label) => label.join('='))
-          .join(', ') || '–',
-      ),
+      cell(role === 'agent' ? checksText(token) : '–'),
       cell(timeText(createdMs)),
       cell(timeText(token.lastUsedMs)),
       cell(hasExpired(token, Date.now()) ? 'expired' : timeText(token.expiresMs)),

@@ -48,7 +48,7 @@ export async function runReporter(
   if (credentials.certificates !== null && credentials.token === null)
     throw invalidArgument(
       'token',
-      'with --certs, a token is needed, too. Make one with: vedette tokens create --role agent',
+      'with --certs, a token is needed, too. Make one with: vedette tokens create --role agent --hosts NAME',
     );
   if (values.switch('check')) return 0;
   const clock = createRealClock();

@@ -1,11 +1,11 @@
 // The dialog "Add a host": choices for an agent, and the commands that install it.
 import { createMemo, createResource, createSignal, For, onMount, Show } from 'solid-js';
 import { Portal } from 'solid-js/web';
+import { type HostAgent, rightsOfHost } from '../../../../src/core/features/sign-on/host-token.ts';
 import { dashboardUrl } from '../../frame/address.ts';
 import { messageOf, request } from '../../parts/api.ts';
 import { CopyCommand } from '../../parts/copy-command.tsx';
 import { Field, labelsIn } from '../../parts/form-dialog.tsx';
-import { day } from '../../parts/format.ts';
 import { ManualLink } from '../../parts/manual-link.tsx';
 import { Notice, Problem } from '../../parts/problem.tsx';
 import { may } from '../../store/session.ts';
@@ -18,20 +18,21 @@ const isLocal = (address: string) => /^(127\.|localhost|\[::1\])/.test(address);
 /** The brokers refuse a longer name. */
 const TOKEN_NAME_MAX = 100;
 
-const tokenNameOf = (host: string): string =>
-  host === '' ? `agents of the hosts added on ${day(Date.now())}` : `agent of ${host}`.slice(0, TOKEN_NAME_MAX);
+const tokenNameOf = (host: string): string => `agent of ${host}`.slice(0, TOKEN_NAME_MAX);
 
-function Commands(props: { install: Install; name: string; flags: readonly string[] }) {
-  /** By the host's name, so that revoking the token of one host stops no other. */
+function Commands(props: { install: Install; agent: HostAgent; flags: readonly string[] }) {
+  /** By their rights, so that the commands never have a token for another name or other labels. */
   const [tokens, setTokens] = createSignal<ReadonlyMap<string, string>>(new Map());
-  const token = () => tokens().get(props.name) ?? '';
+  const token = () => tokens().get(JSON.stringify(rightsOfHost(props.agent))) ?? '';
   const [problem, setProblem] = createSignal('');
   let place!: HTMLDivElement;
 
-  async function createToken(name: string): Promise<void> {
+  async function createToken(agent: HostAgent): Promise<void> {
     try {
-      const created = await request('POST /api/v1/tokens', { body: { role: 'agent', name: tokenNameOf(name) } });
-      setTokens(new Map(tokens()).set(name, created.token));
+      const rights = rightsOfHost(agent);
+      const body = { role: 'agent', name: tokenNameOf(agent.name), ...rights } as const;
+      const created = await request('POST /api/v1/tokens', { body });
+      setTokens(new Map(tokens()).set(JSON.stringify(rights), created.token));
       setProblem('');
       place.querySelector<HTMLElement>('.command button')?.focus();
     } catch (error) {
@@ -48,10 +49,12 @@ function Commands(props: { install: Install; name: string; flags: readonly strin
         fallback={
           <>
             <p class="muted">
-              The commands need a token. Under Settings, it will be called “<bdi>{tokenNameOf(props.name)}</bdi>”.
+              <Show when={props.agent.name !== ''} fallback="Enter a name. The commands need a token, which serves only that host.">
+                The commands need a token, which serves only this host. Under Settings, it will be called “<bdi>{tokenNameOf(props.agent.name)}</bdi>”.
+              </Show>
             </p>
             <Show when={may('admin')} fallback={<p class="muted">Only an admin can create one.</p>}>
-              <button type="button" class="primary" onClick={() => void createToken(props.name)}>
+              <button type="button" class="primary" disabled={props.agent.name === ''} onClick={() => void createToken(props.agent)}>
                 Create a token
               </button>
             </Show>
@@ -79,9 +82,10 @@ export function AddHostSteps() {
     setTicked(isOn ? [...ticked(), id] : ticked().filter((one) => one !== id));
   const chosen = createMemo(() => {
     try {
-      return { flags: agentFlags({ name: name().trim(), labels: labelsIn(labels()), ticked: ticked() }), problem: '' };
+      const agent = { name: name().trim(), labels: labelsIn(labels()), runsChecks: ticked().includes('checks') };
+      return { agent, flags: agentFlags({ ...agent, ticked: ticked() }), problem: '' };
     } catch (error) {
-      return { flags: [], problem: messageOf(error) };
+      return { agent: { name: '', labels: {}, runsChecks: false }, flags: [], problem: messageOf(error) };
     }
   });
   return (
@@ -92,7 +96,7 @@ export function AddHostSteps() {
       {(info) => (
         <div class="add-host-steps fields">
           <div class="pair">
-            <Field label="Name" hint="the host's own name" value={name()} onInput={setName} />
+            <Field label="Name" hint={info().authority === null ? "the host's own name" : 'web-1'} value={name()} onInput={setName} />
             <Field label="Labels" hint="none; or role=db, env=prod" value={labels()} onInput={setLabels} />
           </div>
           <fieldset>
@@ -115,7 +119,7 @@ export function AddHostSteps() {
           <Notice text={chosen().problem} />
           {/* It stays mounted, because it has the tokens. */}
           <div hidden={chosen().problem !== ''}>
-            <Commands install={info()} name={name().trim()} flags={chosen().flags} />
+            <Commands install={info()} agent={chosen().agent} flags={chosen().flags} />
           </div>
           <p class="muted small">
             <Show when={info().brokers.every(isLocal)}>

@@ -25,6 +25,7 @@ export function TokenDialog(props: { kind: Kind; onCreated: (created: Created) =
   const [expires, setExpires] = createSignal(isLink ? '30d' : '');
   const [hosts, setHosts] = createSignal('');
   const [labels, setLabels] = createSignal('');
+  const [runsChecks, setRunsChecks] = createSignal(false);
 
   async function create(): Promise<Created> {
     const common = { name: name().trim(), ...(expires().trim() !== '' && { expires: expires() }) };
@@ -34,7 +35,7 @@ export function TokenDialog(props: { kind: Kind; onCreated: (created: Created) =
       const advice = `Send this link to ${common.name}. It works once, until ${whenText(expiresMs)}.`;
       return { id, secret: dashboardUrl + path, advice };
     }
-    const bounds = { hosts: namesIn(hosts()), ...(labels().trim() !== '' && { labels: labelsIn(labels()) }) };
+    const bounds = { hosts: namesIn(hosts()), runsChecks: runsChecks(), labels: runsChecks() ? labelsIn(labels()) : {} };
     const body = { ...common, role: role(), ...(role() === 'agent' && bounds) };
     const { id, token } = await request('POST /api/v1/tokens', { body });
     return { id, secret: token, advice: 'Copy the token now. It cannot be shown again.' };
@@ -63,7 +64,20 @@ export function TokenDialog(props: { kind: Kind; onCreated: (created: Created) =
       </label>
       <Show when={role() === 'agent'}>
         <Field label="Hosts" hint="all; or web-*, db-1" value={hosts()} onInput={setHosts} />
-        <Field label="Labels" hint="any; or region=eu" value={labels()} onInput={setLabels} />
+        <label>
+          <span>Checks</span>
+          <Select
+            options={[
+              ['no', 'runs none'],
+              ['yes', 'runs them, and gets their secrets'],
+            ]}
+            chosen={runsChecks() ? 'yes' : 'no'}
+            onChoose={(value) => setRunsChecks(value === 'yes')}
+          />
+        </label>
+        <Show when={runsChecks()}>
+          <Field label="Labels" hint="none; or region=eu" value={labels()} onInput={setLabels} />
+        </Show>
       </Show>
       <Field
         label={isLink ? 'Login lasts' : 'Expires in'}

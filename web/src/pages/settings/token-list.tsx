@@ -18,9 +18,9 @@ const POLL_MS = 5_000;
 const SHOWN = 50;
 const TIME = new Intl.DateTimeFormat('sv', { dateStyle: 'short', timeStyle: 'short' });
 
-function detailsOf({ id, person, isLink, hosts, labels }: Token): string {
+function detailsOf({ id, person, isLink, hosts, labels, runsChecks }: Token): string {
   const origin = person && (person.issuer === 'link' ? 'by a link' : `${person.subject} of ${person.issuer}`);
-  return [id, isLink ? 'unused link' : origin, hosts.join(', '), labelsText(labels)].filter(Boolean).join(' · ');
+  return [id, isLink ? 'unused link' : origin, hosts.join(', '), runsChecks && 'runs checks', labelsText(labels)].filter(Boolean).join(' · ');
 }
 
 function Row(props: { token: Token; onRevoke: () => void }) {

@@ -19,12 +19,15 @@ const labels = z
   .record(text, text)
   .describe('The only labels of an agent that count for the `from` of checks. Values are names or globs.');
 
+const runsChecks = z.boolean().describe('Whether an agent gets checks, with their secrets.');
+
 const StoredToken = z.object({
   id: text,
   role,
   name: text.describe('Says who has the token; may be empty.'),
   hosts: texts.describe("The hosts that an agent may report for: names and globs. Empty: all but the brokers' own."),
   labels: labels.exactOptional(),
+  runsChecks: runsChecks.exactOptional(),
   createdMs: time,
   expiresMs: time.exactOptional(),
   person: z.object({ issuer: text, subject: text }).describe('Set for a login.').exactOptional(),
@@ -41,6 +44,9 @@ const NewToken = z
     name: shortText(TOKEN_NAME_LENGTH_MAX).exactOptional(),
     hosts: z.array(shortText(TOKEN_HOST_LENGTH_MAX).min(1)).max(TOKEN_HOSTS_MAX).exactOptional(),
     labels: labels.exactOptional(),
+    runsChecks: runsChecks
+      .describe('Whether an agent gets checks, with their secrets. By default, a token with `hosts` does only if it has `labels`.')
+      .exactOptional(),
     expires: text.describe('A duration such as `30d`. By default, the token does not expire.').exactOptional(),
   })
   .refine(({ role, hosts = [] }) => role === 'agent' || hosts.length === 0, {
@@ -50,6 +56,10 @@ const NewToken = z
   .refine(({ role, labels = {} }) => role === 'agent' || Object.keys(labels).length === 0, {
     path: ['labels'],
     error: 'left out, because only tokens of agents can be bound to labels',
+  })
+  .refine(({ role, runsChecks }) => role === 'agent' || runsChecks === undefined, {
+    path: ['runsChecks'],
+    error: 'left out, because only agents run checks',
   });
 
 const KnownTokens = z.object({
