@@ -160,7 +160,8 @@ async function withoutLogin(call: Call, users: LocalUsers | undefined): Promise<
     proxied === undefined
       ? { ...NO_TOKEN, role: 'guest', name: `from ${call.remoteAddress}` }
       : { ...NO_TOKEN, role: 'guest', name: `through a proxy, for ${proxied}`, isProxied: true };
-  const own: Caller = proxied === undefined && isThisMachine(call) ? { ...NO_TOKEN, role: 'local', name: 'this host' } : guest;
+  const own: Caller =
+    proxied === undefined && isThisMachine(call) ? { ...NO_TOKEN, role: 'local', name: 'this host' } : guest;
   if (users === undefined || (users.admitsProxies && proxied !== undefined)) return own;
   // Otherwise the address says nothing: a user of this host can call loopback from any of its addresses.
   if (users.admitsEverybody && own === guest) return guest;

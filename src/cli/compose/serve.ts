@@ -171,7 +171,8 @@ async function runServe(values: Values): Promise<number> {
     renewCertificates: () => renewCertificates(settings),
     findBroker: () => findBrokers({ ...values, text: () => GRPC }, { token: null, certificates }),
     // The agent scrapes the whole stack.
-    createToken: (ask, role, name) => createToken(ask, role, name, role === 'agent' ? { hosts: ['*'], runsChecks: true } : undefined),
+    createToken: (ask, role, name) =>
+      createToken(ask, role, name, role === 'agent' ? { hosts: ['*'], runsChecks: true } : undefined),
     openPort: (access) => openPrometheusPort({ ...settings, ...access, broker: HTTP, warn }),
   });
 }

@@ -67,7 +67,8 @@ async function install(role: Role, service: Service, values: Values): Promise<nu
   const onlyPrint = values.switch('print');
   if (!onlyPrint) checkRoot();
   await service.check(values);
-  if (role === 'agent') await checkAgentToken(values);
+  const isOnServer = role === 'agent' && installedRoles().includes('agent') && installedRoles().includes('broker');
+  if (role === 'agent') await checkAgentToken(values, isOnServer);
   const plan = service.plan(values);
   if (role === 'broker') await warnOfRetention(values, !onlyPrint);
   if (onlyPrint) {
@@ -76,7 +77,6 @@ async function install(role: Role, service: Service, values: Values): Promise<nu
   }
   await service.checkAddresses(values);
   const others = installedRoles().filter((other) => other !== role);
-  const isOnServer = role === 'agent' && installedRoles().includes('agent') && others.includes('broker');
   const renewal = isOnServer
     ? await followFlags(parseFlags(service.command, [], {}), values, installedSettings(['broker'])[0])
     : undefined;

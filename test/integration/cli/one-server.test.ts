@@ -158,17 +158,29 @@ const agentTokens = async () =>
   (await get<Json<'TokenList'>>({ listen: one.http }, '/api/v1/tokens'))?.tokens.filter(({ role }) => role === 'agent');
 
 test("the token of the server's agent is bound to it, and follows its flags", async () => {
-  assert.equal((await agentTokens())?.map(({ hosts }) => hosts.slice(0, 2)), [['server-1', 'server-1:*']]);
+  assert.equal(
+    (await agentTokens())?.map(({ hosts }) => hosts.slice(0, 2)),
+    [['server-1', 'server-1:*']],
+  );
   await one.installServer('--label', 'zone=a');
-  assert.equal((await agentTokens())?.map(({ labels }) => labels?.['zone']), ['a']);
+  assert.equal(
+    (await agentTokens())?.map(({ labels }) => labels?.['zone']),
+    ['a'],
+  );
 
   // As `vedette install agent --scrape-config` does.
   const flags = { 'scrape-config': join(one.certs, '../prometheus.yml') };
   writeFileSync(flags['scrape-config'], 'scrape_configs: []');
-  const renewal = await followFlags(one.valuesOf('agent', {}), one.valuesOf('agent', flags), { certs: one.certs, grpc: one.grpc });
+  const renewal = await followFlags(one.valuesOf('agent', {}), one.valuesOf('agent', flags), {
+    certs: one.certs,
+    grpc: one.grpc,
+  });
   await one.install('agent', { ...flags, ...renewal.flags });
   await renewal.revokeOld();
-  assert.equal((await agentTokens())?.map(({ hosts }) => hosts), [['server-1', '*']]);
+  assert.equal(
+    (await agentTokens())?.map(({ hosts }) => hosts),
+    [['server-1', '*']],
+  );
   const sinceMs = Date.now();
   await until('a later row', async () => (timesIn(await rowsOf(one, Date.now())).at(-1) ?? 0) > sinceMs, WAIT_MS);
 });

@@ -105,7 +105,12 @@ test('another user gets no page, no WebSocket, and no ticket for WebTransport', 
 
 test('another user cannot pose as a broker, from any address of this host', async () => {
   assert.is(await asBroker(grpc), '');
-  for (const from of [{}, { localAddress: '127.0.0.9' }, { localAddress: outsideAddress }, { host: '::ffff:127.0.0.1' }])
+  for (const from of [
+    {},
+    { localAddress: '127.0.0.9' },
+    { localAddress: outsideAddress },
+    { host: '::ffff:127.0.0.1' },
+  ])
     assert.match(await asBroker(await as(STRANGER, grpc, from)), REFUSAL);
 });
 

@@ -26,7 +26,10 @@ import { createMonitorClients } from '../../../src/actors/transports/grpc/grpc-c
 import { adminDefinition } from '../../../src/actors/transports/grpc/grpc-definitions.ts';
 import { createAuthority, createSelfSigned } from '../../../src/actors/transports/sign-certificates.ts';
 import { createFetchJson } from '../../../src/cli/common/fetch-json.ts';
-import type { VedetteError } from '../../../src/core/base/errors.ts';
+import { parseFlags } from '../../../src/cli/common/flags.ts';
+import { checkAgentToken } from '../../../src/cli/install/check-token.ts';
+import { agentCommand } from '../../../src/cli/run/agent/agent.ts';
+import { describeError, type VedetteError } from '../../../src/core/base/errors.ts';
 import { limits } from '../../../src/core/base/limits.ts';
 import { rightsOfHost } from '../../../src/core/features/sign-on/host-token.ts';
 import { createRandom } from '../../../src/streams/random.ts';
@@ -503,7 +506,10 @@ test("a host's token gets checks only if it was made for that, and cannot choose
     const asked = clients.get(grpc).syncChecks({ hostId, agentId: 'a', sequence: ++sequence, labels });
     const answer = await asked.catch((error: VedetteError) => error.message).finally(() => clients.close());
     if (typeof answer === 'string') return answer;
-    return answer.checks.map(({ name }) => name ?? '').toSorted((a, b) => a.localeCompare(b)).join();
+    return answer.checks
+      .map(({ name }) => name ?? '')
+      .toSorted((a, b) => a.localeCompare(b))
+      .join();
   }
   for (const plain of [await hostToken('app-1', { zone: 'vault' }), await create({ role: 'agent', hosts: ['app-1'] })])
     assert.match(await namesFor(plain, { zone: 'vault' }), 'this token was not made for running checks');
@@ -527,7 +533,9 @@ test("a host's token sends samples, annotations and the calls of scheduled jobs 
     resourceMetrics: [
       {
         resource: { attributes: [{ key: 'host.name', value: { stringValue: host } }] },
-        scopeMetrics: [{ metrics: [{ name: 'x', gauge: { dataPoints: [{ timeUnixNano: `${Date.now()}000000`, asDouble: 1 }] } }] }],
+        scopeMetrics: [
+          { metrics: [{ name: 'x', gauge: { dataPoints: [{ timeUnixNano: `${Date.now()}000000`, asDouble: 1 }] } }] },
+        ],
       },
     ],
   });
@@ -545,7 +553,11 @@ test("a host's token sends samples, annotations and the calls of scheduled jobs 
       assert.is(await post('/api/v1/annotations', { text: 'deployed', hosts: [host] }), status, host);
       assert.is(await post(`/api/v1/checks/${job}/ping`), status, job);
     }
-    assert.is((await ask(token, address, '/otlp/v1/metrics', 'POST', sample('app-2'))).status, 403, 'a name is no glob');
+    assert.is(
+      (await ask(token, address, '/otlp/v1/metrics', 'POST', sample('app-2'))).status,
+      403,
+      'a name is no glob',
+    );
   }
 });
 
@@ -553,10 +565,17 @@ test("with a host's token, an agent's own targets and checks arrive, and no othe
   const page = createHttpServer((_, response) => response.setHeader('Content-Type', 'text/plain').end('orders 7\n'));
   await once(page.listen(0, '127.0.0.1'), 'listening');
   const target = `127.0.0.1:${(page.address() as AddressInfo).port}`;
-  const targets = [{}, { instance: 'app-3:9100' }, { instance: 'db-9:9100' }].map((labels) => ({ targets: [target], labels }));
+  const targets = [{}, { instance: 'app-3:9100' }, { instance: 'db-9:9100' }].map((labels) => ({
+    targets: [target],
+    labels,
+  }));
   const config = { global: { scrape_interval: '1s' }, scrape_configs: [{ job_name: 'file', static_configs: targets }] };
   writeFileSync(join(data, 'prometheus.yml'), JSON.stringify(config));
-  await ask(admin.token, broker, '/api/v1/checks/shop', 'PUT', { url: `http://${target}/`, from: { zone: 'a' }, every: '1s' });
+  await ask(admin.token, broker, '/api/v1/checks/shop', 'PUT', {
+    url: `http://${target}/`,
+    from: { zone: 'a' },
+    every: '1s',
+  });
   const { token } = await hostToken('app-3', { zone: 'a' }, true);
   const agent = startVedette(
     ...['agent', '--brokers', grpc, '--certs', directory, '--token', token, '--data', join(data, 'app-3')],
@@ -565,7 +584,8 @@ test("with a host's token, an agent's own targets and checks arrive, and no othe
   );
   processes.push(agent);
   const read = async (path: string) => JSON.stringify((await ask(admin.token, broker, path)).body);
-  const instances = async () => (await read('/prometheus/api/v1/query?query=orders')).match(/(?<="instance":")[^"]+/g) ?? [];
+  const instances = async () =>
+    (await read('/prometheus/api/v1/query?query=orders')).match(/(?<="instance":")[^"]+/g) ?? [];
   await until('its targets have arrived', async () => (await instances()).length >= 3, 30_000);
   await until('the check is up', async () => (await read('/api/v1/checks/shop')).includes('"state":"up"'), 30_000);
   await until('the agent tells of the refusal', () => agent.output().includes('not for db-9:9100'), 30_000);
@@ -575,11 +595,25 @@ test("with a host's token, an agent's own targets and checks arrive, and no othe
   page.close().closeAllConnections();
 });
 
+test('an agent is not installed with a name or with checks that its token does not allow', async () => {
+  const { token } = await hostToken('app-5');
+  const flags = ['--brokers', grpc, '--certs', directory, '--token', token, '--host-id'];
+  const check = (...more: string[]) =>
+    checkAgentToken(parseFlags(agentCommand, [...flags, ...more], {})).then(() => '', describeError);
+  assert.is(await check('app-5'), '');
+  assert.match(await check('app-6'), 'not for app-6. Nothing was changed');
+  assert.match(await check('app-5', '--run-checks'), 'not made for running checks');
+  assert.not.match(JSON.stringify(await ask(admin.token, broker, '/api/v1/hosts')), 'app-5');
+});
+
 test('doctor names the tokens that can do more than serve their hosts', async () => {
   const [wide, bound] = [await create({ role: 'agent', name: 'fleet' }), await hostToken('app-4', {}, true)];
   const doctor = startVedette('doctor', '--brokers', grpc, '--certs', directory, '--data', data);
   await doctor.closed;
-  assert.match(doctor.output(), new RegExp(`report for every host, and get the secrets of every check: .*${wide.id} \\(fleet\\)`));
+  assert.match(
+    doctor.output(),
+    new RegExp(`report for every host, and get the secrets of every check: .*${wide.id} \\(fleet\\)`),
+  );
   assert.not.match(doctor.output(), bound.id);
 });
 

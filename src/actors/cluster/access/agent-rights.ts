@@ -31,17 +31,21 @@ export function excessOf({ role, hosts, labels }: Pick<Json<'Token'>, 'role' | '
   ];
 }
 
+/** @throws VedetteError PERMISSION_DENIED */
+export function checkRunsChecks({ runsChecks }: Rights): void {
+  if (runsChecks !== false) return;
+  throw denied(
+    'token',
+    'this token was not made for running checks. Make another with "vedette tokens create --role agent --hosts NAME --run-checks", or tick Checks in "Add a host"',
+  );
+}
+
 /**
  * Returns the labels by which an agent gets checks. Those that its token does not vouch for are dropped, because the agent could make them up.
  * A token vouches for its labels, and for a `host.name` that it names as a host.
- * @throws VedetteError PERMISSION_DENIED if it may run no checks, or lacks a label of its token.
+ * @throws VedetteError PERMISSION_DENIED if it is not the token's agent, or lacks one of its labels.
  */
 export function labelsForChecks(hostId: string, stated: Labels, { hosts = [], labels, runsChecks }: Rights): Labels {
-  if (runsChecks === false)
-    throw denied(
-      'token',
-      'this token was not made for running checks. Make another with "vedette tokens create --role agent --hosts NAME --run-checks", or tick Checks in "Add a host"',
-    );
   const own = runsChecks ? withoutTargets(hosts) : hosts;
   if (hosts.length > 0 && !isAmong(own, hostId))
     throw denied('host_id', `this token runs checks for ${own.join(', ') || 'no host'}, not for ${hostId}`);

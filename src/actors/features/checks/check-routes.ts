@@ -57,9 +57,11 @@ export const checkRoutes = (checks: Checks): Route[] => [
   }),
   ...PINGS.flatMap((path) => [`GET ${path}`, `POST ${path}`] as const).map((key) =>
     route(key, async (request) =>
-      checks.jobs.ping({ ...request.params, caller: request.caller }, failureOfCall(request)).catch((error: unknown) => {
-        throw errorForCaller(key, error);
-      }),
+      checks.jobs
+        .ping({ ...request.params, caller: request.caller }, failureOfCall(request))
+        .catch((error: unknown) => {
+          throw errorForCaller(key, error);
+        }),
     ),
   ),
   route('POST /api/v1/checks/{name}/ping-url', async ({ params: { name }, serverUrl = '' }) => {

@@ -8,7 +8,7 @@ import { limits } from '../../../core/base/limits.ts';
 import { vedette } from '../../../core/data/proto/proto.ts';
 import type { TokenHosts } from '../../../core/data/cluster/spare-room.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
-import { labelsForChecks } from '../../cluster/access/agent-rights.ts';
+import { checkRunsChecks, labelsForChecks } from '../../cluster/access/agent-rights.ts';
 import type { Leader, LeaderHandlers } from '../../base/api/leader.ts';
 
 export interface Votes extends LeaderHandlers<'syncChecks' | 'readVotes'> {
@@ -57,6 +57,7 @@ export function createVotes({ checks, leader, tokenHosts, clock }: VotesPorts): 
     },
     syncChecks: {
       admit(stated, caller, next) {
+        checkRunsChecks(caller);
         const hostId = parseHostId(stated.hostId, 'host_id');
         checkHostLabels(stated.labels, 'labels');
         const request = vedette.v1.SyncChecksRequest.create(stated);

@@ -28,5 +28,4 @@ export function rightsOfHost({ name, labels, runsChecks }: HostAgent): AgentRigh
 }
 
 /** Leaves out the patterns for a host's targets. With them, one host could make up agents, and have all votes about a check. */
-export const withoutTargets = (hosts: readonly string[]): string[] =>
-  hosts.filter((host) => !host.endsWith(ANY_PORT));
+export const withoutTargets = (hosts: readonly string[]): string[] => hosts.filter((host) => !host.endsWith(ANY_PORT));

@@ -49,12 +49,21 @@ function Commands(props: { install: Install; agent: HostAgent; flags: readonly s
         fallback={
           <>
             <p class="muted">
-              <Show when={props.agent.name !== ''} fallback="Enter a name. The commands need a token, which serves only that host.">
-                The commands need a token, which serves only this host. Under Settings, it will be called “<bdi>{tokenNameOf(props.agent.name)}</bdi>”.
+              <Show
+                when={props.agent.name !== ''}
+                fallback="Enter a name. The commands need a token, which serves only that host."
+              >
+                The commands need a token, which serves only this host. Under Settings, it will be called “
+                <bdi>{tokenNameOf(props.agent.name)}</bdi>”.
               </Show>
             </p>
             <Show when={may('admin')} fallback={<p class="muted">Only an admin can create one.</p>}>
-              <button type="button" class="primary" disabled={props.agent.name === ''} onClick={() => void createToken(props.agent)}>
+              <button
+                type="button"
+                class="primary"
+                disabled={props.agent.name === ''}
+                onClick={() => void createToken(props.agent)}
+              >
                 Create a token
               </button>
             </Show>
@@ -96,7 +105,12 @@ export function AddHostSteps() {
       {(info) => (
         <div class="add-host-steps fields">
           <div class="pair">
-            <Field label="Name" hint={info().authority === null ? "the host's own name" : 'web-1'} value={name()} onInput={setName} />
+            <Field
+              label="Name"
+              hint={info().authority === null ? "the host's own name" : 'web-1'}
+              value={name()}
+              onInput={setName}
+            />
             <Field label="Labels" hint="none; or role=db, env=prod" value={labels()} onInput={setLabels} />
           </div>
           <fieldset>

@@ -14,7 +14,12 @@ export const BOXES: readonly Box[] = [
   { id: 'connections', label: 'Connections', about: 'who waits for whom', off: '--connections off' },
   { id: 'journal', label: 'Log lines in alerts', about: 'the last ones before a failure', on: '--journal' },
   { id: 'logs', label: 'Log search', about: 'admins and operators may read all logs', on: "--logs '*'" },
-  { id: 'checks', label: 'Checks', about: "run the cluster's checks; this host gets their secrets", on: '--run-checks' },
+  {
+    id: 'checks',
+    label: 'Checks',
+    about: "run the cluster's checks; this host gets their secrets",
+    on: '--run-checks',
+  },
   {
     id: 'node',
     label: "node_exporter's series",

@@ -35,7 +35,11 @@ export function TokenDialog(props: { kind: Kind; onCreated: (created: Created) =
       const advice = `Send this link to ${common.name}. It works once, until ${whenText(expiresMs)}.`;
       return { id, secret: dashboardUrl + path, advice };
     }
-    const bounds = { hosts: namesIn(hosts()), runsChecks: runsChecks(), labels: runsChecks() ? labelsIn(labels()) : {} };
+    const bounds = {
+      hosts: namesIn(hosts()),
+      runsChecks: runsChecks(),
+      labels: runsChecks() ? labelsIn(labels()) : {},
+    };
     const body = { ...common, role: role(), ...(role() === 'agent' && bounds) };
     const { id, token } = await request('POST /api/v1/tokens', { body });
     return { id, secret: token, advice: 'Copy the token now. It cannot be shown again.' };

@@ -20,7 +20,9 @@ const TIME = new Intl.DateTimeFormat('sv', { dateStyle: 'short', timeStyle: 'sho
 
 function detailsOf({ id, person, isLink, hosts, labels, runsChecks }: Token): string {
   const origin = person && (person.issuer === 'link' ? 'by a link' : `${person.subject} of ${person.issuer}`);
-  return [id, isLink ? 'unused link' : origin, hosts.join(', '), runsChecks && 'runs checks', labelsText(labels)].filter(Boolean).join(' · ');
+  return [id, isLink ? 'unused link' : origin, hosts.join(', '), runsChecks && 'runs checks', labelsText(labels)]
+    .filter(Boolean)
+    .join(' · ');
 }
 
 function Row(props: { token: Token; onRevoke: () => void }) {

@@ -45,7 +45,9 @@ const NewToken = z
     hosts: z.array(shortText(TOKEN_HOST_LENGTH_MAX).min(1)).max(TOKEN_HOSTS_MAX).exactOptional(),
     labels: labels.exactOptional(),
     runsChecks: runsChecks
-      .describe('Whether an agent gets checks, with their secrets. By default, a token with `hosts` does only if it has `labels`.')
+      .describe(
+        'Whether an agent gets checks, with their secrets. By default, a token with `hosts` does only if it has `labels`.',
+      )
       .exactOptional(),
     expires: text.describe('A duration such as `30d`. By default, the token does not expire.').exactOptional(),
   })
