@@ -274,6 +274,20 @@ async function takesCorrections({ store }: HistoryUnderTest): Promise<void> {
   assert.equal(await seen([]), ['a 9', 'b 9', 9]);
 }
 
+async function keepsFewSamples({ store }: HistoryUnderTest): Promise<void> {
+  await store.store(0, { first: 1, last: 1 }, oneChunk([recordOf('a', UP, [0, 1], [15, 2], [30, 3], [45, 4])]));
+  const detail = {
+    rollups: 'expired',
+    keep: 'last',
+    cuts: new Float64Array(0),
+    needed: minutesAt([START], HOUR),
+    intervalMs: 60_000,
+  } as const;
+  // In a converted block, every series has rollups.
+  const isConverted = store.files(0, 'minute')[0]?.format === 'converted.block';
+  assert.equal(await selected(store, { detail, workMax: 1 }), [isConverted ? 'a up 45=4' : 'a up 0=1 15=2 30=3 45=4']);
+}
+
 /** Creates the suite; call `.run()` on it. */
 export function historyContract(name: string, open: () => Promise<HistoryUnderTest>): Test {
   const test = suite(`HistoryStore: ${name}`);
@@ -593,19 +607,7 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
 
   checkRollups(check);
 
-  check('a series with few samples has no rollups, and is always exact', async ({ store }) => {
-    await store.store(0, { first: 1, last: 1 }, oneChunk([recordOf('a', UP, [0, 1], [15, 2], [30, 3], [45, 4])]));
-    const detail = {
-      rollups: 'expired',
-      keep: 'last',
-      cuts: new Float64Array(0),
-      needed: minutesAt([START], HOUR),
-      intervalMs: 60_000,
-    } as const;
-    // In a converted block, every series has rollups.
-    const isConverted = store.files(0, 'minute')[0]?.format === 'converted.block';
-    assert.equal(await selected(store, { detail, workMax: 1 }), [isConverted ? 'a up 45=4' : 'a up 0=1 15=2 30=3 45=4']);
-  });
+  check('a series with few samples has no rollups, and is always exact', keepsFewSamples);
 
   check('a late sample of a counter is no reset', async ({ store }) => {
     const at = (...seconds: number[]) =>

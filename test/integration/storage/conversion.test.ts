@@ -320,7 +320,8 @@ test('at the size limit, the conversion removes no sample', async () => {
 
 test('a new replica takes no Parquet file from a broker of 0.6.0, but waits for its block', async () => {
   const data = await oldData(2);
-  const [heirId, sourceId] = ['a', 'b'] as BrokerId[] as [BrokerId, BrokerId];
+  const heirId = 'a' as BrokerId;
+  const sourceId = 'b' as BrokerId;
   const { HistoryRequest, HistoryResponse } = vedette.v1;
   const heir = open(tempDirectory('conversion'));
   const empty = pair(heir, open(tempDirectory('conversion'))).second;

@@ -181,7 +181,8 @@ test('rollups have the later value when their samples have expired, and take a t
 });
 
 test('SQL has the later value, and an export writes the files with the earlier one again', async () => {
-  const [data, target] = [tempDirectory('two-values'), tempDirectory('export')];
+  const data = tempDirectory('two-values');
+  const target = tempDirectory('export');
   const store = await storeAll(openHistory(data), FIRST);
   await exported(data, target);
   await storeAll(store, LATER);

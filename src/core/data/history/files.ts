@@ -38,7 +38,7 @@ export interface FileTimes {
  * `parquet`: a file of an export, or of an earlier release. No running history has one. One level has all samples, and the other all rollups.
  * `converted.block`: the contents of one such file as a block.
  */
-export type FileFormat = 'block' | 'parquet' | 'converted.block';
+type FileFormat = 'block' | 'parquet' | 'converted.block';
 
 export interface HistoryFile extends Part, FileTimes {
   readonly format: FileFormat;

@@ -1,6 +1,5 @@
 // Writes the Parquet files of an export. It needs DuckDB, so no broker loads it.
-import { randomUUID } from 'node:crypto';
-import { mkdirSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import type { DuckDBConnection } from '@duckdb/node-api';
 import type { WrittenFile } from '../../../../core/data/blocks/block-writer.ts';
 import type { BlockFile } from '../../../../core/data/blocks/format.ts';
@@ -34,8 +33,8 @@ export async function withDatabase<T>(
   temporary: string,
   act: (one: DuckDBConnection, other: DuckDBConnection) => Promise<T>,
 ): Promise<T> {
-  const directory = `${temporary}/${randomUUID()}`;
   mkdirSync(temporary, { recursive: true });
+  const directory = mkdtempSync(`${temporary}/`);
   // With several threads, the order of rows in a file could differ between brokers.
   const database = await openDatabase(1, limits.history.writeMemoryBytes, directory);
   const one = await database.connect();
