@@ -7,7 +7,7 @@ import { adminAnswers } from '../../src/actors/transports/grpc/admin-codec.ts';
 import { VedetteError } from '../../src/core/base/errors.ts';
 import type { BrokerId } from '../../src/core/base/ids.ts';
 import { vedette } from '../../src/core/data/proto/proto.ts';
-import { ofBytes, ofText, ofValues, type Parser } from './fuzz.ts';
+import { ofBodies, ofBytes, ofText, ofValues, type Parser } from './fuzz.ts';
 import { handlerOf } from './http-parser.ts';
 import { decodeOrNull, type MessageType, variantsOf } from './messages.ts';
 
@@ -147,10 +147,7 @@ const METHODS = [
   ),
 ];
 
-export const brokerParsers: readonly Parser[] = [
-  ofText(
-    'HTTP requests to a broker',
-    [
+export const BROKER_REQUESTS = [
       'GET /api/v1/cluster/nodes/broker-1',
       'PUT /api/v1/cluster/config {"version":0,"config":{"agents.heartbeatMs":2000}}',
       'POST /api/v1/cluster/nodes {"id":"b2","grpc":"b2:1","http":"b2:2","zone":"a"}',
@@ -164,6 +161,13 @@ export const brokerParsers: readonly Parser[] = [
       'POST /api/v1/alerts/test {"metric":"load","threshold":0.5,"since":"1m"}',
       'PUT /api/v1/alerts/receivers/own {"url":"https://example.com/a","secret":"s"}',
       'POST /api/v1/alerts/receivers/own/test',
+      'POST /api/v1/alerts/drill {"host":"web-1","severity":"critical","labels":{"team":"db"},"at":"sun 03:00"}',
+      'PUT /api/v1/alerts/inhibitions/own {"source":["a=b"],"target":["a=c"],"equal":["d"]}',
+      'PUT /api/v1/alerts/routes/alertmanager {"route":{"receiver":"ops","group_by":["team"],"routes":[{"match":{"team":"db"}}]}}',
+      'POST /api/v1/alerts/acknowledge {"id":"a","by":"b","note":"c"}',
+      'PUT /api/v1/dashboards/own {"hosts":["web-*"],"variables":[{"name":"job","kind":"query","query":"label_values(job)"}],"panels":[{"title":"Up","kind":"number","queries":[{"promql":"up"}]}]}',
+      'POST /api/v1/dashboards/translate {"grafana":{"title":"A","panels":[{"type":"stat","title":"Up","targets":[{"expr":"up"}]}]}}',
+      'POST /api/v1/annotations {"text":"a","hosts":["web-1"]}',
       'POST /api/v1/alerts/receivers/own/try {"mail":{"server":"[::1]","port":25,"user":"u","password":"p","from":"A <a@b>","to":["c@d"]}}',
       'PUT /api/v1/checks/own {"url":"https://u:p@example.com/a?b","every":"5s","from":{"a":"b*"},"expect":{"status":[200],"text":"a"},"headers":{"A":"b"}}',
       'PUT /api/v1/checks/own {"url":"http://127.1","method":"PUT","body":"a","expect":{"status":["2xx","400-404"],"absent":"b"}}',
@@ -191,9 +195,15 @@ export const brokerParsers: readonly Parser[] = [
       'GET /api/v1/hosts/web-1/metrics?metrics=load{cpu=0}&start=-1m&step=10s&fn=avg',
       'GET /prometheus/api/v1/query_range?query=rate(load[1m])&start=1799999990&end=1800000010&step=5',
       'GET /prometheus/api/v1/label/host/values?match[]={region="eu"}&limit=5',
-    ],
+    ];
+
+export const brokerParsers: readonly Parser[] = [
+  ofText(
+    'HTTP requests to a broker',
+    BROKER_REQUESTS,
     (request) => send(({ http }) => http(request)),
   ),
+  ofBodies('JSON bodies for a broker', BROKER_REQUESTS, (request) => send(({ http }) => http(request))),
   // The first byte selects the method.
   ofBytes(
     'gRPC calls to a broker',

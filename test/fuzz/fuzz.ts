@@ -1,6 +1,8 @@
 // Feeds a parser mutations of real inputs. The parser may refuse them with a VedetteError. Everything else is a bug: another error, a hang, or
 // unbounded memory use.
 import { VedetteError } from '../../src/core/base/errors.ts';
+import { isObject } from '../../src/core/base/is-object.ts';
+import { tryJson } from '../../src/core/base/text/loose-json.ts';
 import { Draws } from './draws.ts';
 import { mutateBytes, mutateText, mutateValue } from './mutate.ts';
 
@@ -33,6 +35,19 @@ export const ofValues = (name: string, samples: readonly unknown[], parse: (inpu
   input: (draws) => mutateValue(draws, samples),
   parse,
 });
+
+/** For requests that are written as `METHOD PATH BODY`. Their bodies stay valid JSON, which few changes of the text do. */
+export function ofBodies(name: string, samples: readonly string[], parse: (request: string) => unknown): Parser {
+  const requests = samples.flatMap((sample) => {
+    const [, head, body = ''] = /^(\w+ \S+) (\{.*\})$/.exec(sample) ?? [];
+    return isObject(tryJson(body)) ? [{ head, body: tryJson(body) }] : [];
+  });
+  function input(draws: Draws): string {
+    const { head, body } = draws.pick(requests);
+    return `${head} ${JSON.stringify(mutateValue(draws, [body]))}`;
+  }
+  return { name, input, parse: parse as Parser['parse'] };
+}
 
 const REFUSED = new VedetteError('INVALID_ARGUMENT', 'the parser has refused the input');
 

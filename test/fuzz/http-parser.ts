@@ -11,6 +11,7 @@ import { createSampleIntake } from '../../src/actors/storage/protocols/sample-in
 import { schemaOf } from '../../src/actors/cluster/shard/schemas.ts';
 import { ReportingHosts } from '../../src/core/data/protocols/reporting-hosts.ts';
 import { protocolRoutes } from '../../src/actors/storage/protocols/protocol-routes.ts';
+import { parseRequestJson } from '../../src/core/base/text/request-json.ts';
 import { vedette } from '../../src/core/data/proto/proto.ts';
 import { createInspector } from '../../src/streams/charts/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
@@ -60,7 +61,7 @@ const login = loginRoutes({ check: async () => ({ role: 'viewer' }), isEncrypted
 const BODIES: Record<NonNullable<Route['body']>, (text: string) => unknown> = {
   ignored: () => undefined,
   text: (text) => text,
-  json: (text) => JSON.parse(text) as unknown,
+  json: parseRequestJson,
   form: (text) => new URLSearchParams(text),
   bytes: (text) => Buffer.from(text, 'latin1'),
 };
@@ -93,9 +94,7 @@ async function handle(
   }
 }
 
-export const httpParser: Parser = ofText(
-  'HTTP requests to a dashboard',
-  [
+export const DASHBOARD_REQUESTS = [
     'GET /api/v1/hosts?state=online&limit=10&labels=region=eu',
     'GET /api/v1/hosts/web-1/metrics?metrics=system.cpu.utilization{cpu=0}&start=-1h&end=now&step=10s&fn=avg',
     'GET /api/v1/aggregate?metric=system.cpu.utilization&fn=p99&by=region&step=10s&hosts=web-*&start=2027-01-15T07:00:00Z',
@@ -110,7 +109,11 @@ export const httpParser: Parser = ofText(
     'POST /mcp {"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"top_hosts","arguments":{"metric":"a","k":3,"start":"-1h","search":"a=b*"}}}',
     'DELETE /api/v1/hosts/web-1',
     'POST /login?next=/hosts/web-1%3Fsince=1h token=vedette_1_a',
-  ],
+  ];
+
+export const httpParser: Parser = ofText(
+  'HTTP requests to a dashboard',
+  DASHBOARD_REQUESTS,
   handlerOf([
     ...dashboard.routes,
     ...protocolRoutes(samples),

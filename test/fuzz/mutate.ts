@@ -97,14 +97,14 @@ function changeText(draws: Draws, text: string, from: number, to: number, sample
   }
 }
 
-/** Replaces, removes or repeats values inside objects and arrays. What is not changed is shared with the sample. */
+/** Replaces, removes, renames or repeats values inside objects and arrays. What is not changed is shared with the sample. */
 export function mutateValue(draws: Draws, samples: readonly unknown[]): unknown {
   let value = draws.pick(samples);
   for (let left = draws.below(CHANGES_MAX + 1); left > 0; left--) value = changeValue(draws, value, samples);
   return value;
 }
 
-const ODD: readonly unknown[] = [null, true, '', [], {}, [[]], { value: 1 }];
+const ODD: readonly unknown[] = [null, true, '', [], {}, [[]], { value: 1 }, { toString: 1 }];
 
 function changeValue(draws: Draws, value: unknown, samples: readonly unknown[]): unknown {
   const keys = typeof value === 'object' && value !== null ? Object.keys(value) : [];
@@ -116,6 +116,7 @@ function changeValue(draws: Draws, value: unknown, samples: readonly unknown[]):
   if (way === 0 && Array.isArray(copy)) copy.splice(Number(key), 1);
   else if (way === 0) delete copy[key];
   else if (way === 1 && Array.isArray(copy)) copy.push(copy[key]);
+  else if (way === 1) return { ...copy, [key]: undefined, [draws.pick(WORDS)]: copy[key] };
   else copy[key] = changeValue(draws, copy[key], samples);
   return copy;
 }

@@ -6,6 +6,7 @@ import { describeError, VedetteError } from '../../core/base/errors.ts';
 import { type BrokerId, type GroupId, groupNumber, type ShardId } from '../../core/base/ids.ts';
 import { type NotDone, notDone } from '../../core/data/cluster/outcome.ts';
 import type { RpcOutcome } from '../../streams/envelope.ts';
+import { callerError } from '../../streams/caller-error.ts';
 import type { RaftGroup } from '../cluster/raft/raft-group.ts';
 import { decodeProposal, type RowProposal } from '../cluster/shard/row-proposal.ts';
 import type { SchemaCache } from '../cluster/shard/schemas.ts';
@@ -85,7 +86,7 @@ export function createRequestHandler(ports: RequestHandlerPorts): Handler {
     done(outcome);
   }
 
-  return (request, timeoutMs, done) => {
+  const handle: Handler = (request, timeoutMs, done) => {
     switch (request.what) {
       case 'rows': {
         const { shard, proposal } = request;
@@ -114,6 +115,15 @@ export function createRequestHandler(ports: RequestHandlerPorts): Handler {
       }
       default:
         unreachable(request);
+    }
+  };
+
+  // Such a request often stands for that of a user, so it must not end this broker.
+  return (request, timeoutMs, done) => {
+    try {
+      handle(request, timeoutMs, done);
+    } catch (error) {
+      done(failed(callerError(error), 'INTERNAL', null));
     }
   };
 }

@@ -24,6 +24,16 @@ export function present<T>(value: T | undefined | null, message: Message): T {
   return value;
 }
 
+/** For work that leaves a wrong state if it stops half-way. @throws AssertionError for any error of `work`. */
+export function mustSucceed(what: string, work: () => void): void {
+  try {
+    work();
+  } catch (error) {
+    if (error instanceof AssertionError) throw error;
+    throw new AssertionError(`${what} has failed half-way: ${String(error)}`, { cause: error });
+  }
+}
+
 /** For the default case of an exhaustive switch. */
 export function unreachable(value: never): never {
   throw new AssertionError(`unexpected variant: ${JSON.stringify(value)}`);

@@ -79,14 +79,13 @@ export function refuseNewerFormat(what: string, format: number | undefined, newe
   throw new NewerFormatError('FAILED_PRECONDITION', message, { field: 'data' });
 }
 
-/** The error as other programs get it. Errors other than VedetteError are bugs, and their text is not sent. */
-export function errorJson(error: unknown): {
+/** The error as other programs get it. */
+export function errorJson(error: VedetteError): {
   readonly code: ErrorCode;
   readonly message: string;
   readonly field?: string;
   readonly reason?: string;
 } {
-  if (!(error instanceof VedetteError)) return { code: 'INTERNAL', message: 'internal error' };
   const { code, message, field, reason } = error;
   return { code, message, ...(field === undefined ? {} : { field }), ...(reason && { reason }) };
 }

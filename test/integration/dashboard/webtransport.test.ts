@@ -15,6 +15,8 @@ import { startWebTransport, type WebTransportServer } from '../../../src/actors/
 import { encodeFrame, FRAME } from '../../../src/core/base/net/http3/frames.ts';
 import { varint } from '../../../src/core/base/net/http3/varint.ts';
 import { limits } from '../../../src/core/base/limits.ts';
+import { handleBugs } from '../../../src/streams/caller-error.ts';
+import { consume } from '../../../src/streams/channel.ts';
 import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 import { connectWebTransport, type WebTransportClient } from '../../../bench/support/webtransport-client.ts';
 import { until } from '../../support/until.ts';
@@ -76,6 +78,24 @@ test('messages of every size arrive complete and in order, and so do datagrams',
   await until('the server has received the message', () => heard.at(-1)?.length === 200_000);
   connection.close(1001, 'the dashboard is stopping');
   await until('the client is closed', () => end.isClosed);
+});
+
+test('a bug in the reader of a message is logged, and ends only that session', async ({ server }) => {
+  const logged: unknown[] = [];
+  handleBugs({ log: (error) => logged.push(error), endProcess: ({ message }) => assert.unreachable(message) });
+  const bug = new TypeError('a bug');
+  const other = await open(server);
+  const { client, connection, end } = await open(server);
+  function read(message: unknown): void {
+    if (message === 'bug') throw bug;
+  }
+  consume(connection.inbox, { next: read, error() {} });
+  client.send('bug');
+  await until('the session has ended', () => end.isClosed);
+  other.connection.send('still here');
+  await until('the other session is served', () => other.received.includes('still here'));
+  assert.equal(logged, [bug]);
+  other.client.close();
 });
 
 test('a session needs a ticket that was not used, and the Origin of the page that asked for it', async ({ server }) => {

@@ -1,6 +1,6 @@
 // Parses the messages of browsers on the WebSocket. docs/protocol.md describes them.
 import { z } from 'zod';
-import { errorJson, invalidArgument } from '../../../core/base/errors.ts';
+import { errorJson, invalidArgument, type VedetteError } from '../../../core/base/errors.ts';
 import { checkJsonSize } from '../../../core/base/text/json-size.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { objectOf, tryJson } from '../../../core/base/text/loose-json.ts';
@@ -144,5 +144,5 @@ function isLive(value: unknown): boolean {
 }
 
 /** The `error` message for an error. */
-export const errorMessage = (id: string | undefined, error: unknown): string =>
+export const errorMessage = (id: string | undefined, error: VedetteError): string =>
   JSON.stringify({ op: 'error', ...(id === undefined ? {} : { id }), error: errorJson(error) });

@@ -1,6 +1,6 @@
 // The WebSocket of one browser, with its subscriptions by id. The response to an invalid message is an error. After too many in a row, the
 // connection is closed.
-import { describeError, invalidArgument, notFound, VedetteError } from '../../../core/base/errors.ts';
+import { hasCode, invalidArgument, notFound, VedetteError } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { WEBSOCKET_ACCESS } from '../../cluster/access/rules.ts';
 import type { BrowserConnection } from './browser-connection.ts';
@@ -19,6 +19,8 @@ import { type LiveQueries, openLiveSubscription } from './live-queries.ts';
 import type { SharedStreams } from './shared-streams.ts';
 import { openViewerSubscription, type ViewerSubscription } from './viewer-subscription.ts';
 import type { ActorPorts } from '../../../streams/actor-ports.ts';
+import { consume } from '../../../streams/channel.ts';
+import { callerError } from '../../../streams/caller-error.ts';
 
 export interface BrowserPorts extends ActorPorts {
   readonly connection: BrowserConnection;
@@ -116,23 +118,21 @@ export function serveBrowser(ports: BrowserPorts): BrowserSession {
       handle(parseBrowserMessage(data));
       malformed = 0;
     } catch (error) {
-      connection.send(errorMessage(typeof data === 'string' ? idOf(data) : undefined, error));
-      if (error instanceof VedetteError && error.code !== 'INVALID_ARGUMENT') return;
+      const failure = callerError(error);
+      connection.send(errorMessage(typeof data === 'string' ? idOf(data) : undefined, failure));
+      if (!hasCode(failure, 'INVALID_ARGUMENT', 'INTERNAL')) return;
       malformed++;
-      if (malformed >= limits.dashboard.malformedMessagesMax) {
-        connection.close(
-          POLICY_VIOLATION,
-          `${malformed} malformed messages in a row; the last: ${describeError(error)}`.slice(0, 120),
-        );
-      }
+      if (malformed < limits.dashboard.malformedMessagesMax) return;
+      const reason = `${malformed} malformed messages in a row; the last: ${failure.message}`;
+      connection.close(POLICY_VIOLATION, reason.slice(0, 120));
     }
   }
 
-  const received = connection.inbox.subscribe({ next: receive, error: () => {} });
-  const drains = connection.drained.subscribe(() => {
+  const received = consume(connection.inbox, { next: receive, error: () => {} });
+  const drains = consume(connection.drained, () => {
     for (const subscription of subscriptions.values()) subscription.drained();
   });
-  connection.closed.subscribe(() => {
+  consume(connection.closed, () => {
     received.unsubscribe();
     drains.unsubscribe();
     for (const subscription of subscriptions.values()) subscription.close();

@@ -15,6 +15,7 @@ import { errorMessage, type LiveMessage } from './browser-messages.ts';
 import { questionOf, type QuestionPorts, wasEvaluated } from './live-questions.ts';
 import { createTurns, type Seat, type Subscriber } from './turns.ts';
 import type { ViewerSubscription } from './viewer-subscription.ts';
+import { callerError } from '../../../streams/caller-error.ts';
 
 export interface LiveResult {
   readonly op: LiveMessage['kind'] | 'problem';
@@ -81,8 +82,9 @@ export function createLiveQueries(ports: QuestionPorts): LiveQueries {
         const json = await ask(atMs, signal);
         publish(kind, json);
         if (kind === 'promql' && lacksData(json)) return 0;
-      } catch (error) {
-        if (error instanceof VedetteError && REFUSED.has(error.code)) {
+      } catch (thrown) {
+        const error = callerError(thrown);
+        if (REFUSED.has(error.code)) {
           end(key, query);
           for (const viewer of [...viewers.keys()]) viewer.refused(error);
         } else if (!isAggregate) publish('problem', JSON.stringify({ error: errorJson(error) }));

@@ -64,7 +64,12 @@ export function pullRoutes(ports: PullPorts): Route[] {
           if (isOver) return;
           silence.cancel();
           silence = clock.after(pullSilenceMs, end);
-          if (!take(response)) end();
+          try {
+            if (take(response)) return;
+          } catch (error) {
+            reject(error);
+          }
+          end();
         },
         error(error: unknown) {
           if (isWrongRequest(error)) reject(error);

@@ -13,6 +13,7 @@ import type { Timer } from '../../../streams/time/clock.ts';
 import { runMachine } from '../../../streams/charts/run-machine.ts';
 import type { Source } from '../../../streams/sink.ts';
 import type { ActorPorts } from '../../../streams/actor-ports.ts';
+import { callerError } from '../../../streams/caller-error.ts';
 
 export interface ReconnectingStreamPorts<T> extends ActorPorts {
   readonly machineId: string;
@@ -79,7 +80,12 @@ export function openReconnectingStream<T>(ports: ReconnectingStreamPorts<T>): Re
         // Only the first message is reported to the chart: thousands may follow.
         if (!hasAnswered) sendEvent('upstream.answered');
         hasAnswered = true;
-        ports.pass(message);
+        try {
+          ports.pass(message);
+        } catch (error) {
+          // Other viewers get this message, too.
+          refuse(callerError(error));
+        }
       },
       error: (error: unknown) => isCurrent() && lost(error),
       complete: () => isCurrent() && sendEvent('upstream.lost'),
@@ -95,8 +101,13 @@ export function openReconnectingStream<T>(ports: ReconnectingStreamPorts<T>): Re
   }
 
   function lost(error: unknown): void {
+    if (isWrongRequest(error)) return refuse(error);
     close();
-    if (!isWrongRequest(error)) return sendEvent('upstream.lost');
+    sendEvent('upstream.lost');
+  }
+
+  function refuse(error: VedetteError): void {
+    close();
     sendEvent('refused');
     ports.refused(error);
   }

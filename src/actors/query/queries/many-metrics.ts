@@ -1,11 +1,12 @@
 // BatchGetMetrics and StreamMetrics: rows of many hosts, or of a long range, in one call. Both use GetMetrics.
 import { firstValueFrom, race } from 'rxjs';
-import { errorJson, invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { errorJson, invalidArgument } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { vedette } from '../../../core/data/proto/proto.ts';
 import { forEachConcurrently } from '../../../streams/concurrency.ts';
 import type { Sink } from '../../../streams/sink.ts';
 import type { CallContext, MonitorService } from '../../base/api/monitor-service.ts';
+import { callerError } from '../../../streams/caller-error.ts';
 
 type GetMetrics = MonitorService['getMetrics'];
 
@@ -44,7 +45,7 @@ export async function runBatch<Request, Response>(
   await forEachConcurrently(requests, batchConcurrency, async (request, at) => {
     outcomes[at] = await run(request, share).then(
       (response) => ({ response }),
-      (error: unknown) => ({ error: errorJson(error) }),
+      (error: unknown) => ({ error: errorJson(callerError(error)) }),
     );
   });
   return outcomes;
@@ -89,7 +90,7 @@ export async function streamMetrics(
     } while (isOpen && pageToken !== '');
     sink.close();
   } catch (error) {
-    sink.close(error instanceof VedetteError ? error : new VedetteError('INTERNAL', 'internal error'));
+    sink.close(callerError(error));
   } finally {
     subscription.unsubscribe();
   }

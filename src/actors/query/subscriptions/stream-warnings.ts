@@ -6,6 +6,7 @@ import { mapSink, type Sink } from '../../../streams/sink.ts';
 import type { QueryPool } from '../../base/api/query-client.ts';
 import { warningsJson } from '../queries/aggregate-routes.ts';
 import { respelled } from '../queries/name-warnings.ts';
+import { callerError } from '../../../streams/caller-error.ts';
 
 type Request = vedette.v1.ISubscribeRequest;
 type Responses = Sink<vedette.v1.ISubscribeResponse>;
@@ -16,7 +17,8 @@ export async function streamWarnings(pool: QueryPool, clock: Clock, request: Req
   const given = { metrics: request.metrics?.length ? request.metrics : ['*'], hosts };
   const metrics = (await respelled(pool, clock, given, signal).catch(() => null)) ?? given.metrics;
   const names = { metrics, hosts, labels: request.labelFilters ?? {}, signal };
-  return [...((await warningsJson(pool, clock, names, true, [])).warnings ?? [])];
+  const found = await warningsJson(pool, clock, names, true, []).catch((error: unknown) => void callerError(error));
+  return [...(found?.warnings ?? [])];
 }
 
 /** Adds the warnings to a later response. The check begins with the first one, because the request is valid then. */

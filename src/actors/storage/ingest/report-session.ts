@@ -5,7 +5,7 @@
 //   2. Batches are numbered 1, 2, 3 and so on. Any other number ends the stream, because a batch was lost.
 import { Subscription } from 'rxjs';
 import { clockSkew } from '../../../core/base/clock-skew.ts';
-import { describeError, invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { invalidArgument, type VedetteError } from '../../../core/base/errors.ts';
 import { checkHostLabels } from '../../../core/data/model/frame-check.ts';
 import { type HostId, type Millis, parseReportedHostId, type ShardId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
@@ -14,6 +14,7 @@ import type { vedette } from '../../../core/data/proto/proto.ts';
 import { listFromProto } from '../../../core/data/model/host-service.ts';
 import { type ReportSessionEffect, reportSessionMachine } from '../../../machines/report-session.ts';
 import { consume } from '../../../streams/channel.ts';
+import { callerError } from '../../../streams/caller-error.ts';
 import { type Clock, isInDoubt } from '../../../streams/time/clock.ts';
 import type { HostHeartbeat, HostDuplicate } from '../../../streams/envelope.ts';
 import type { Inspector } from '../../../streams/charts/inspector.ts';
@@ -342,7 +343,7 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
     try {
       receive(request);
     } catch (error) {
-      finish(error instanceof VedetteError ? error : new VedetteError('INTERNAL', describeError(error)));
+      finish(callerError(error));
     }
   }
 

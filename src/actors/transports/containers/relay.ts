@@ -23,6 +23,7 @@ import { matchesAny } from '../../../core/host/log-search/scope.ts';
 import type { Engine } from '../../agent/watch/containers/engine.ts';
 import { http } from '../http/node-http.ts';
 import { jsonOf, socketHttp } from './socket-http.ts';
+import { serveRequests } from '../http/http-boundary.ts';
 
 const QUESTION =
   /^\/(?:status|list|swarm|(?:inspect|lines)\/[0-9a-f]{64}|log\/[0-9a-f]{64}(?:\/\d{1,15}){3}|events\/\d{1,15})$/;
@@ -77,11 +78,11 @@ export async function serveRelay(
     return isKnown && hasLines ? engine.lastLines(word, signal) : [];
   }
 
-  const server = http.createServer({ keepAliveTimeout: 0 }, ({ method, url = '' }, response) => {
+  const server = serveRequests(http.createServer({ keepAliveTimeout: 0 }), ({ method, url = '' }, response) => {
     if (method !== 'GET' || !QUESTION.test(url)) return void response.writeHead(404).end();
     const leaving = new AbortController();
     response.on('close', () => response.writableEnded || leaving.abort());
-    answer(url, response, leaving.signal).then(
+    return answer(url, response, leaving.signal).then(
       (json) => response.writableEnded || response.end(JSON.stringify(json)),
       (error: unknown) =>
         url.startsWith('/events') || response.headersSent

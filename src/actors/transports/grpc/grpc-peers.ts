@@ -105,6 +105,7 @@ export function createGrpcPeers(self: BrokerId, credentials: Credentials = noCre
         if (message?.kind === 'hello') peer = message.broker;
         return message;
       },
+      isShared: ({ kind }) => peer !== '' && kind !== 'hello',
       send(message) {
         const payload = payloadBytes(message);
         const isFull =

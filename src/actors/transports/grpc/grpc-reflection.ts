@@ -20,7 +20,7 @@ const METHOD = 'ServerReflectionInfo';
 const SERVICES = ['grpc.reflection.v1.ServerReflection', 'grpc.reflection.v1alpha.ServerReflection'];
 const pathOf = (service: string) => `/${service}/${METHOD}`;
 
-export function addReflection(server: Server): void {
+export function addReflection(server: Pick<Server, 'addService'>): void {
   let handlers: ReadonlyMap<string, Reflection> | null = null;
   for (const service of SERVICES) {
     const path = pathOf(service);

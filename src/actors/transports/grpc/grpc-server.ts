@@ -30,10 +30,12 @@ import type { CallContext, MonitorService } from '../../base/api/monitor-service
 import { otlpAnswer } from '../../storage/protocols/protocol-routes.ts';
 import type { Caller } from '../../base/api/caller.ts';
 import { accessOfCall, type Audit, type Gate, openGate } from '../access.ts';
+import { catchServerListeners } from '../boundary.ts';
 import { runTransportWork } from '../transport-work.ts';
 import { acceptMany } from './accept-many.ts';
 import { encodeAggregate } from './aggregate-codec.ts';
 import { adminAnswers, adminChanges } from './admin-codec.ts';
+import { boundaryOf, callBoundaries, withBoundaries } from './grpc-boundary.ts';
 import { type Certificates, disconnectOnNewAuthority, roleIn } from '../certificates.ts';
 import {
   adminDefinition,
@@ -101,28 +103,31 @@ export async function startGrpcServer({
     // The server pings its clients, and closes the connections of those that do not answer.
     'grpc.keepalive_time_ms': 30_000,
     'grpc.keepalive_timeout_ms': limits.transport.pingTimeoutMs,
-    interceptors: [sizeChecks, accessChecks(gate)],
+    interceptors: [callBoundaries, sizeChecks, accessChecks(gate)],
   });
-  server.addService({ ...callDefinition, aggregate: aggregateAsBytes, ...streamDefinition }, monitorHandlers(service));
-  server.addService(otlpDefinition, {
+  const addService: Server['addService'] = (definition, handlers) =>
+    server.addService(definition, withBoundaries(handlers));
+  addService({ ...callDefinition, aggregate: aggregateAsBytes, ...streamDefinition }, monitorHandlers(service));
+  addService(otlpDefinition, {
     Export: unary(async (body: Uint8Array, context) =>
       otlpAnswer(await service.write({ format: vedette.v1.WriteFormat.OTLP_PROTOBUF, body }, context)),
     ),
   });
-  server.addService(adminDefinition, adminHandlers(admin, audit));
-  server.addService(raftDefinition, {
+  addService(adminDefinition, adminHandlers(admin, audit));
+  addService(raftDefinition, {
     Peer: (stream: PeerServerStream) => peers.accept(stream),
     SendPulses: (stream: PulseStream) => peers.acceptPulses(stream),
     ...(snapshots === undefined ? {} : { InstallSnapshot: (stream: SnapshotServerStream) => snapshots.accept(stream) }),
   });
   const health = createHealthService(SERVICE_NAMES);
-  server.addService(healthDefinition, health.handlers);
-  addReflection(server);
+  addService(healthDefinition, health.handlers);
+  addReflection({ addService });
   const closeLines: (() => void)[] = [];
   await new Promise<void>((resolve, reject) => {
     server.bindAsync(address, serverCredentials(certificates), (error) => {
       if (error === null) {
         for (const http2 of http2ServersOf(server)) {
+          catchServerListeners(http2);
           widenWindows(http2);
           if (certificates !== null) {
             disconnectOnNewAuthority(http2, certificates);
@@ -185,7 +190,7 @@ const accessChecks =
         cancelled();
       };
       listener.onReceiveMetadata = (metadata) => {
-        const refuse = (error: unknown) => call.sendStatus(toStatus(error));
+        const { fail: refuse } = boundaryOf(metadata);
         gate
           .admit(access, {
             ...call.getConnectionInfo(),
@@ -198,7 +203,8 @@ const accessChecks =
             callers.set(metadata, caller);
             stopWatching = gate.whenRevoked(caller, refuse);
             pass(metadata);
-          }, refuse);
+          })
+          .catch(refuse);
       };
       start(listener);
     };
@@ -230,6 +236,7 @@ function contextOf(call: { readonly metadata: { get(key: string): unknown[] }; g
   };
 }
 
+/** The boundary of the call answers an error. */
 function unary<Request, Response>(
   answer: (request: Request, context: CallContext, caller?: Caller) => Promise<Response>,
 ) {
@@ -238,13 +245,10 @@ function unary<Request, Response>(
     const left = new AbortController();
     const abort = () => left.abort(callerLeft());
     call.once('cancelled', abort);
-    Promise.resolve()
+    return Promise.resolve()
       .then(() => answer(call.request, { ...contextOf(call), signal: left.signal }, callers.get(call.metadata)))
       .finally(() => call.off('cancelled', abort))
-      .then(
-        (response) => reply(null, response),
-        (error: unknown) => reply(toStatus(error)),
-      );
+      .then((response) => reply(null, response));
   };
 }
 

@@ -29,7 +29,7 @@ interface InnerCall {
   decompressMessage(message: Buffer, encoding: string): Buffer | Promise<Buffer>;
 }
 
-/** Lets compressed messages take turns, and ends a call whose message was refused. It must be the first interceptor. */
+/** Lets compressed messages take turns, and ends a call whose message was refused. No earlier interceptor may wrap the call. */
 export const sizeChecks: ServerInterceptor = (_, call) => {
   const inner = call as unknown as InnerCall;
   const decompress = inner.decompressMessage.bind(inner);

@@ -1,6 +1,8 @@
 // Converts between VedetteError and gRPC status. The trailers `vedette-field` and `vedette-retry-after-ms` carry the additional fields.
 import { Metadata, type ServiceError, status } from '@grpc/grpc-js';
 import { type ErrorCode, VedetteError } from '../../../core/base/errors.ts';
+import { cutText } from '../../../core/base/text/cut-text.ts';
+import { callerError } from '../../../streams/caller-error.ts';
 import { connectionProblem } from '../connection-problem.ts';
 
 const FIELD = 'vedette-field';
@@ -24,14 +26,26 @@ const CODES = {
 
 const NAMES = new Map<number, ErrorCode>(Object.entries(CODES).map(([name, code]) => [code, name as ErrorCode]));
 
-/** The status for an error. Errors other than VedetteError are bugs, and their text is not sent to clients. */
+/** Most clients take 8 KiB of trailers. With more, they lose the status, or close a connection that other calls use, too. */
+const TEXT_BYTES_MAX = 6_000;
+const FIELD_LENGTH_MAX = 250;
+
+/** The text of a status may quote the request. It is sent in percent-encoding, which has no form for half of a surrogate pair. */
+export function sendableText(text: string): string {
+  const whole = text.replaceAll(/\p{Surrogate}/gu, '\uFFFD');
+  let length = Math.min(whole.length, TEXT_BYTES_MAX);
+  while (encodeURI(cutText(whole, length)).length > TEXT_BYTES_MAX) length = Math.floor(0.9 * length);
+  return cutText(whole, length);
+}
+
 export function toStatus(error: unknown): { code: status; details: string; metadata: Metadata } {
+  const { code, message, field, retryAfterMs } = callerError(error);
   const metadata = new Metadata();
-  if (!(error instanceof VedetteError)) return { code: status.INTERNAL, details: 'internal error', metadata };
-  // The name of a field may come from the request, but grpc-js throws if a value is not ASCII.
-  if (error.field !== undefined) metadata.set(FIELD, error.field.replaceAll(/[^ -~]/g, '?'));
-  if (error.retryAfterMs !== undefined) metadata.set(RETRY_AFTER, String(error.retryAfterMs));
-  return { code: CODES[error.code], details: error.message, metadata };
+  // The name of a field may come from the request, but the value of a trailer is ASCII, without spaces around it.
+  const sendable = (name: string) => name.slice(0, FIELD_LENGTH_MAX).replaceAll(/[^ -~]|^ | $/g, '?');
+  if (field !== undefined) metadata.set(FIELD, sendable(field));
+  if (retryAfterMs !== undefined) metadata.set(RETRY_AFTER, String(retryAfterMs));
+  return { code: CODES[code], details: message, metadata };
 }
 
 /** The error for a status. A failed connection is UNAVAILABLE, a cancelled call is ABORTED, and unknown codes are INTERNAL. */

@@ -1,9 +1,11 @@
 // Implements Wire for both ends of a bidirectional gRPC stream.
 import type { ClientDuplexStream } from '@grpc/grpc-js';
 import { Subject } from 'rxjs';
+import { mustSucceed } from '../../../core/base/assert.ts';
 import { unavailable } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
 import type { Wire } from '../../../streams/wire.ts';
+import { Boundary } from '../boundary.ts';
 import { createGrpcClient, type Credentials } from '../credentials.ts';
 import { channelOptions } from './grpc-client.ts';
 import type { Method } from './grpc-definitions.ts';
@@ -21,6 +23,8 @@ interface Stream<In> {
 interface WireCodec<Message, In> {
   /** Undefined if this version does not know the kind of the message. */
   readonly decode: (frame: In) => Message | undefined;
+  /** True for a message that changes what the brokers agree on. An error half-way would leave that wrong, so it ends the process. */
+  readonly isShared?: (message: Message) => boolean;
   readonly send: (message: Message) => void;
   /** Writes what `send` has kept back, before this side closes. */
   readonly flush?: () => void;
@@ -30,7 +34,7 @@ interface WireCodec<Message, In> {
 
 export function wireOverStream<Message, In>(
   stream: Stream<In>,
-  { decode, send, flush, closed }: WireCodec<Message, In>,
+  { decode, isShared, send, flush, closed }: WireCodec<Message, In>,
 ): Wire<Message> {
   const inbox = new Subject<Message>();
   let canSend = true;
@@ -43,10 +47,18 @@ export function wireOverStream<Message, In>(
     if (error === undefined) inbox.complete();
     else inbox.error(unavailable(plainReason(error)));
   };
-  stream.on('data', (frame: In) => {
+  const hangUp = () => void stream.end();
+  const boundary = new Boundary((failure) => {
+    end(failure);
+    hangUp();
+  }, hangUp);
+  function receive(frame: In): void {
     const message = decode(frame);
-    if (message !== undefined && isOpen) inbox.next(message);
-  });
+    if (message === undefined || !isOpen) return;
+    if (isShared?.(message) === true) mustSucceed('a message of another broker', () => inbox.next(message));
+    else inbox.next(message);
+  }
+  stream.on('data', (frame: In) => boundary.run(() => receive(frame)));
   stream.on('error', end);
   // The server side gets 'cancelled' at the end of every stream. It is an error only if this side has not closed yet.
   stream.on('cancelled', () => end(canSend ? new Error('the peer is gone') : undefined));

@@ -2,11 +2,12 @@
 import type { IncomingMessage } from 'node:http';
 import { gunzip } from 'node:zlib';
 import { checkCount, tooLargeBody } from '../../../core/base/decoded-size.ts';
-import { invalidArgument, systemCode, type VedetteError } from '../../../core/base/errors.ts';
+import { invalidArgument, systemCode, VedetteError } from '../../../core/base/errors.ts';
 import { decoded } from '../../../core/base/net/http-url.ts';
-import { checkJsonSize } from '../../../core/base/text/json-size.ts';
+import { parseRequestJson } from '../../../core/base/text/request-json.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { sizeText } from '../../../core/base/text/units.ts';
+import { callerLeft } from '../../../streams/run-work.ts';
 import type { BodyKind } from '../../base/api/http-route.ts';
 import { unzipInTurn } from './unzip-turns.ts';
 
@@ -24,7 +25,11 @@ export function checkEscapes(fields: string, what: 'query' | 'body'): void {
     );
 }
 
-export async function readBody(request: IncomingMessage, kind: BodyKind): Promise<unknown> {
+/** A caller that leaves in the middle of its body is no bug. */
+export const readBody = (request: IncomingMessage, kind: BodyKind): Promise<unknown> =>
+  parseBody(request, kind).catch((error: unknown) => Promise.reject(request.readableAborted && !(error instanceof VedetteError) ? callerLeft() : error));
+
+async function parseBody(request: IncomingMessage, kind: BodyKind): Promise<unknown> {
   if (kind === 'text') return readText(request);
   if (request.method === 'GET' || request.method === 'HEAD' || kind === 'ignored') return undefined;
   const bytesMax = kind === 'bytes' ? limits.protocols.requestBytesMax : BODY_BYTES_MAX;
@@ -48,12 +53,7 @@ export async function readBody(request: IncomingMessage, kind: BodyKind): Promis
     checkEscapes(text, 'body');
     return new URLSearchParams(text);
   }
-  checkJsonSize(text, 'body');
-  try {
-    return JSON.parse(text);
-  } catch {
-    throw invalidArgument('body', 'the body must be JSON');
-  }
+  return parseRequestJson(text);
 }
 
 /** Reads the start of a body, and discards the rest. */

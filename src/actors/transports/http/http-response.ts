@@ -1,9 +1,11 @@
 // Sends the answer to an HTTP request, or its error in the common format.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type Duplex, pipeline, Readable } from 'node:stream';
+import { promisify } from 'node:util';
 import { gzip, gzipSync } from 'node:zlib';
-import { type ErrorCode, errorJson, VedetteError } from '../../../core/base/errors.ts';
+import { type ErrorCode, errorJson, systemCode, type VedetteError } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
+import { callerError } from '../../../streams/caller-error.ts';
 import type { Route } from '../../base/api/http-route.ts';
 import { http } from './node-http.ts';
 
@@ -28,13 +30,13 @@ const STATUS: Record<ErrorCode, number> = {
 };
 
 /** Encodes `body` as JSON, in which NaN and infinities become null. Bytes, streams and text of another content type are not encoded. */
-export function send(
+export async function send(
   request: IncomingMessage,
   response: ServerResponse,
   status: number,
   body: unknown,
   contentType = 'application/json; charset=utf-8',
-): void {
+): Promise<void> {
   if (body instanceof Readable) return sendStream(response, body, status, contentType);
   const isText = typeof body === 'string' && !contentType.startsWith('application/json');
   const plain = body instanceof Uint8Array ? body : Buffer.from(isText ? body : JSON.stringify(body ?? null));
@@ -51,22 +53,18 @@ export function send(
   response.setHeader('Content-Encoding', 'gzip');
   if (plain.length <= COMPRESS_AT_ONCE_BYTES) return finish(gzipSync(plain, { level: 1 }));
   // Compressed in the background, so that live streams do not wait for it.
-  gzip(plain, { level: 1 }, (error, zipped) => (error === null ? finish(zipped) : response.destroy()));
+  return promisify(gzip)(plain, { level: 1 }).then(finish);
 }
 
 function sendStream(response: ServerResponse, body: Readable, status: number, contentType: string): void {
   response.writeHead(status, { 'Content-Type': contentType, 'Cache-Control': 'no-store' });
   // If one of the two fails, this ends the other. The client sees an incomplete response.
-  pipeline(body, response, () => {});
+  pipeline(body, response, (error) => error && systemCode(error) !== 'ERR_STREAM_PREMATURE_CLOSE' && callerError(error));
 }
 
-/** Errors other than VedetteError are bugs, and their text is not sent to clients. */
-export const toVedetteError = (error: unknown): VedetteError =>
-  error instanceof VedetteError ? error : new VedetteError('INTERNAL', 'internal error');
-
 /** Answers on a connection that the HTTP server no longer serves, and closes it even if the client does not. */
-export function refuseSocket(socket: Duplex, error: unknown, status = STATUS[toVedetteError(error).code]): void {
-  const body = JSON.stringify({ error: errorJson(toVedetteError(error)) });
+export function refuseSocket(socket: Duplex, failure: VedetteError, status = STATUS[failure.code]): void {
+  const body = JSON.stringify({ error: errorJson(failure) });
   socket.end(
     `HTTP/1.1 ${status} ${http.STATUS_CODES[status]}\r\nConnection: close\r\n` +
       `Content-Type: application/json; charset=utf-8\r\nContent-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`,
@@ -77,22 +75,23 @@ export function refuseSocket(socket: Duplex, error: unknown, status = STATUS[toV
   socket.once('close', () => clearTimeout(timer));
 }
 
-export function sendError(
+export async function sendError(
   request: IncomingMessage,
   response: ServerResponse,
-  error: unknown,
+  failure: VedetteError,
   describe?: Route['describeError'],
-): void {
+): Promise<void> {
   if (response.headersSent) {
     response.destroy();
     return;
   }
-  const failure = toVedetteError(error);
+  // The answer that has failed may have set headers, such as its encoding or a cookie.
+  for (const name of response.getHeaderNames()) response.removeHeader(name);
   if (failure.code === 'UNAUTHENTICATED') response.setHeader('WWW-Authenticate', 'Bearer');
   if (failure.retryAfterMs !== undefined)
     response.setHeader('Retry-After', Math.max(1, Math.ceil(failure.retryAfterMs / 1000)));
   const { body, contentType } = describe?.(failure.message, request.headers) ?? { body: { error: errorJson(failure) } };
-  send(request, response, statusOf(failure), body, contentType);
+  await send(request, response, statusOf(failure), body, contentType);
 }
 
 /** Senders repeat a request after 429 and 501, but a body that is too large or has the wrong type can never succeed. */

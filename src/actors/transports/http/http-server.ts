@@ -1,5 +1,5 @@
 // The HTTP server: admits each request, and passes it to its route, to the files of the web pages, or to the WebSocket server.
-import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type Duplex, Readable } from 'node:stream';
 import { TLSSocket } from 'node:tls';
@@ -9,6 +9,7 @@ import { problemOf } from '../../../core/features/sign-on/roles.ts';
 import { jsonBytes } from '../../../core/base/text/text-output.ts';
 import { splitAddress } from '../../../core/base/text/units.ts';
 import { parseUrl } from '../../../core/base/net/url.ts';
+import { callerError } from '../../../streams/caller-error.ts';
 import { callerLeft } from '../../../streams/run-work.ts';
 import { type Caller, isPrivileged } from '../../base/api/caller.ts';
 import { changeText } from '../../cluster/access/change-text.ts';
@@ -18,11 +19,12 @@ import { loginProblemOf } from '../../cluster/access/tokens.ts';
 import { compilePath } from '../../base/api/http-path.ts';
 import { type HttpRequest, isReply, type Route } from '../../base/api/http-route.ts';
 import { type Audit, callOf, checkContentType, createOriginCheck, type Gate, openGate } from '../access.ts';
+import { Boundary } from '../boundary.ts';
 import { withoutBasePath } from './base-path.ts';
 import { type Certificates, isOwnCertificate } from '../certificates.ts';
 import { cannotListen } from '../connection-problem.ts';
 import { checkEscapes, readBody } from './http-body.ts';
-import { refuseSocket, send, sendError, toVedetteError } from './http-response.ts';
+import { refuseSocket, send, sendError } from './http-response.ts';
 import { type ContextFor, createNodeServer } from './node-server.ts';
 import type { StaticFiles } from './static-files.ts';
 import { runTransportWork } from '../transport-work.ts';
@@ -74,9 +76,7 @@ export async function startHttpServer({
   const { host, port } = splitAddress(address);
   const checkOrigin = createOriginCheck(certificates === null ? [host, ...publicHosts] : null);
   const patterns = routes.map((route) => ({ route, match: compilePath(route.path, route.takesRest) }));
-  const listener: RequestListener = (request, response) =>
-    void handle(request, response).catch((error: unknown) => sendError(request, response, error));
-  const server = createNodeServer(certificates, listener, contextFor);
+  const server = createNodeServer(certificates, handle, contextFor);
 
   async function handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const url = requestUrl(request, basePath);
@@ -84,8 +84,8 @@ export async function startHttpServer({
       checkOrigin(request);
     } catch (error) {
       // The login page has no script that could show the error.
-      const refusal = toVedetteError(error);
-      if (url?.pathname !== '/login' || refusal.field !== 'Origin' || !wantsPage(request)) throw error;
+      const refusal = callerError(error);
+      if (url?.pathname !== '/login' || refusal.field !== 'Origin' || !wantsPage(request)) throw refusal;
       response.writeHead(303, { Location: `${basePath}/login${url.search}#${loginProblemOf(refusal)}` }).end();
       return;
     }
@@ -99,7 +99,7 @@ export async function startHttpServer({
       const params = route.method === method ? match(url.pathname) : null;
       if (params === null) continue;
       return callRoute(route, params, url, request, response).catch((error: unknown) =>
-        sendError(request, response, error, route.describeError),
+        sendError(request, response, callerError(error), route.describeError),
       );
     }
     // People type the address of a status page.
@@ -116,8 +116,7 @@ export async function startHttpServer({
         'UNIMPLEMENTED',
         `${url.pathname} supports ${matching.map(({ route }) => route.method).join(', ')}, not ${method}`,
       );
-      send(request, response, 405, { error: errorJson(error) });
-      return;
+      return send(request, response, 405, { error: errorJson(error) });
     }
     // Programs that speak Prometheus's API or OTLP are often given the address without its prefix.
     const meant = ['/prometheus', '/otlp']
@@ -150,10 +149,10 @@ export async function startHttpServer({
     }
     if (isReply(answer)) {
       for (const [name, value] of Object.entries(answer.headers ?? {})) response.setHeader(name, value);
-      send(request, response, answer.status, answer.body, answer.contentType);
+      await send(request, response, answer.status, answer.body, answer.contentType);
     } else if (typeof answer !== 'object' || answer instanceof Uint8Array || answer instanceof Readable)
-      send(request, response, 200, answer);
-    else send(request, response, 200, await runTransportWork(jsonBytes(answer), signal));
+      await send(request, response, 200, answer);
+    else await send(request, response, 200, await runTransportWork(jsonBytes(answer), signal));
   }
 
   /** Sends browsers without a valid token to the login page. Returns false if the caller is admitted. Throws for other refused clients. */
@@ -186,15 +185,13 @@ export async function startHttpServer({
     port: (server.address() as AddressInfo).port,
     upgrade(path, take) {
       server.on('upgrade', (request, socket, head) => {
-        // There must be a listener for errors of the socket.
-        const failed = () => socket.destroy();
-        socket.on('error', failed);
-        admitUpgrade(request, path).then(
-          (caller) => {
-            socket.off('error', failed);
-            if (!socket.destroyed) take(request, socket, head, caller);
-          },
-          (error: unknown) => refuseSocket(socket, error),
+        const cut = () => void socket.destroy();
+        // Once the socket speaks another protocol, it cannot carry an answer of HTTP.
+        new Boundary(cut, cut).enclose(socket.on('error', cut)).run(() =>
+          admitUpgrade(request, path).then(
+            (caller) => socket.destroyed || take(request, socket, head, caller),
+            (error: unknown) => refuseSocket(socket, callerError(error)),
+          ),
         );
       });
     },
@@ -238,7 +235,7 @@ function loginProblem({ headers }: IncomingMessage, error: unknown): string {
   const ofProxy = problemOf(error);
   if (ofProxy !== null) return `#${ofProxy}`;
   if (error instanceof VedetteError && error.field === 'user') return '#other-user';
-  return tokenIn(headers) === undefined ? '' : `#${loginProblemOf(toVedetteError(error))}`;
+  return tokenIn(headers) === undefined ? '' : `#${loginProblemOf(callerError(error))}`;
 }
 
 /**

@@ -1,5 +1,5 @@
 // Creates the server of Node.js under http-server.ts, and answers what never becomes a request.
-import type { RequestListener, Server, ServerResponse } from 'node:http';
+import type { Server, ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -8,6 +8,7 @@ import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { sizeText } from '../../../core/base/text/units.ts';
 import { type Certificates, disconnectOnNewAuthority } from '../certificates.ts';
+import { type Handler, serveRequests } from './http-boundary.ts';
 import { refuseSocket } from './http-response.ts';
 import { http } from './node-http.ts';
 
@@ -42,19 +43,19 @@ export type ContextFor = (name: string) => SecureContext | undefined;
 
 export function createNodeServer(
   certificates: Certificates | null,
-  listener: RequestListener,
+  handle: Handler,
   contextFor?: ContextFor,
 ): Server {
   const { requestHeadBytesMax, serverIdleMs } = limits.http;
   const options = { IncomingMessage: Request, maxHeaderSize: requestHeadBytesMax, keepAliveTimeout: serverIdleMs };
-  if (certificates === null) return http.createServer(options, listener).on('clientError', answerMalformed);
+  if (certificates === null) return serveRequests(http.createServer(options), handle).on('clientError', answerMalformed);
   // A broker asks its clients for a certificate. Clients without one can still connect, but need a token.
   const requestCert = certificates.role === 'broker';
   const byName: TlsOptions = contextFor ? { SNICallback: (name, done) => done(null, contextFor(name)) } : {};
   // Without `ca`, Node.js would load all public authorities.
-  const server = createTlsServer(
-    { ...options, ...byName, ca: certificates.current.ca, requestCert, rejectUnauthorized: false },
-    listener,
+  const server = serveRequests(
+    createTlsServer({ ...options, ...byName, ca: certificates.current.ca, requestCert, rejectUnauthorized: false }),
+    handle,
   );
   const unfollow = certificates.follow(({ ca, own }) => {
     if (own !== null) server.setSecureContext({ ca, cert: own.cert, key: own.key });

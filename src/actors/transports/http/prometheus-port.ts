@@ -11,6 +11,8 @@ import { pipeline } from 'node:stream';
 import { describeError } from '../../../core/base/errors.ts';
 import { splitAddress } from '../../../core/base/text/units.ts';
 import { parseUrl } from '../../../core/base/net/url.ts';
+import type { Boundary } from '../boundary.ts';
+import { serveRequests } from './http-boundary.ts';
 import { http, POOL } from './node-http.ts';
 
 export interface PortSettings {
@@ -42,7 +44,7 @@ export async function openPrometheusPort(settings: PortSettings): Promise<void> 
   const { broker, agentToken, viewerToken } = settings;
   const agent = new Agent({ ...POOL, ca: readFileSync(join(settings.certs, 'ca.crt')) });
 
-  function handle(request: IncomingMessage, response: ServerResponse): void {
+  function handle(request: IncomingMessage, response: ServerResponse, boundary: Boundary): void {
     function answer(status: number, text: string): void {
       if (response.headersSent) response.destroy();
       else response.writeHead(status, { 'content-type': 'text/plain; version=0.0.4' }).end(`${text}\n`);
@@ -60,6 +62,7 @@ export async function openPrometheusPort(settings: PortSettings): Promise<void> 
         response.writeHead(got.statusCode ?? 502, got.headers);
         pipeline(got, response, () => {});
       });
+      boundary.enclose(sent);
       sent.on('error', (error) => answer(503, `the broker does not answer: ${describeError(error)}`));
       // A query ends when its client goes away.
       response.on('close', () => response.writableFinished || sent.destroy());
@@ -83,7 +86,7 @@ export async function openPrometheusPort(settings: PortSettings): Promise<void> 
     pass(write, agentToken);
   }
 
-  const server = http.createServer(handle);
+  const server = serveRequests(http.createServer(), handle);
   const { host, port } = splitAddress(settings.listen);
   // A job may scrape `localhost` by either version of IP. Without a host, Node.js listens for both.
   await once(server.listen(host === '0.0.0.0' ? { port } : { host, port }), 'listening');

@@ -4,6 +4,7 @@ import { describeError } from '../../../core/base/errors.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { splitAddress } from '../../../core/base/text/units.ts';
 import type { Clock, Timer } from '../../../streams/time/clock.ts';
+import { serveRequests } from './http-boundary.ts';
 
 const RETRY_MS: Millis = 5_000;
 const CONNECTIONS_MAX = 100;
@@ -24,7 +25,7 @@ export function servePage({ address, read, clock, report }: PagePorts): { stop()
   /** Requests that arrive during a reading share it. */
   let reading: Promise<string> | null = null;
   let retry: Timer | null = null;
-  const server = createServer({ keepAliveTimeout: IDLE_MS }, (request, response) => {
+  const server = serveRequests(createServer({ keepAliveTimeout: IDLE_MS }), (request, response) => {
     const answer = (status: number, text: string) =>
       response.writeHead(status, { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' }).end(text);
     if (request.url?.split('?')[0] !== '/metrics') return answer(404, 'The metrics are at /metrics.\n');

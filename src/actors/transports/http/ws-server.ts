@@ -7,6 +7,7 @@ import { unavailable } from '../../../core/base/errors.ts';
 import { type Caller, checkRole } from '../../base/api/caller.ts';
 import { BINARY_SUBPROTOCOL, POLICY_VIOLATION } from '../../dashboard/live/browser-messages.ts';
 import { type Gate, openGate } from '../access.ts';
+import { Boundary } from '../boundary.ts';
 import type { BrowserConnection } from '../../dashboard/live/browser-connection.ts';
 import type { HttpServer } from './http-server.ts';
 
@@ -23,12 +24,13 @@ const ROOM_BYTES = 64 * 1024;
 /** Clients that send requests without reading the responses are disconnected. */
 const BUFFERED_BYTES_MAX = 16 * 1024 * 1024;
 const PING_MS = 10_000;
+const INTERNAL_ERROR = 1011;
 const TRY_AGAIN_LATER = 1013;
 /** The maximum length of the reason in a close frame (RFC 6455). */
 const REASON_BYTES_MAX = 123;
 
 /** @param gate the gate of the HTTP server. */
-export function startWsServer(http: HttpServer, path: string, gate: Gate = openGate): WsServer {
+export function startWsServer(http: HttpServer, path: string, gate: Gate = openGate, clientsMax = CLIENTS_MAX): WsServer {
   const connections = new Subject<BrowserConnection>();
   const sockets = new WebSocketServer({
     noServer: true,
@@ -40,13 +42,14 @@ export function startWsServer(http: HttpServer, path: string, gate: Gate = openG
 
   http.upgrade(path, (request, socket, head, caller) => {
     sockets.handleUpgrade(request, socket, head, (opened) => {
-      if (sockets.clients.size > CLIENTS_MAX) {
-        opened.close(TRY_AGAIN_LATER, 'too many clients');
-        return;
-      }
+      const close = (code: number, reason: string) => opened.close(code, shortened(reason));
+      const cut = () => opened.terminate();
+      // An `error` is a frame that breaks the protocol.
+      new Boundary(({ message }) => close(INTERNAL_ERROR, message), cut).enclose(opened.on('error', cut));
+      if (sockets.clients.size > clientsMax) return close(TRY_AGAIN_LATER, 'too many clients');
       alive.add(opened);
       opened.on('pong', () => alive.add(opened));
-      const forget = gate.whenRevoked(caller, ({ message }) => opened.close(POLICY_VIOLATION, message));
+      const forget = gate.whenRevoked(caller, ({ message }) => close(POLICY_VIOLATION, message));
       opened.on('close', forget);
       connections.next(connectionOver(opened, socket, request.socket.remoteAddress ?? '', caller));
     });
@@ -100,7 +103,6 @@ function connectionOver(socket: WebSocket, stream: Duplex, remoteAddress: string
     const bytes = Array.isArray(data) ? Buffer.concat(data) : data instanceof ArrayBuffer ? Buffer.from(data) : data;
     inbox.next(isBinary ? bytes : bytes.toString('utf8'));
   });
-  socket.on('error', () => socket.terminate());
   socket.on('close', () => {
     inbox.error(unavailable('the connection closed'));
     closed.next();

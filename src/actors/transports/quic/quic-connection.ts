@@ -1,5 +1,6 @@
 // A QUIC connection. The library quiche implements the protocol, but does no I/O. So this class passes received packets to it, and sends the
 // packets that it creates.
+import { Boundary } from '../boundary.ts';
 import type { Connection, Peer } from './quiche.ts';
 
 export interface QuicHandlers {
@@ -24,6 +25,8 @@ export interface QuicPorts {
   readonly ended: () => void;
 }
 
+/** The code of HTTP/3 for any error. */
+export const GENERAL_ERROR = 0x101;
 const PACKET_BYTES = 1350;
 const READ_BYTES = 64 * 1024;
 /** The maximum number of bytes to offer to quiche at once. It copies all of them, even if it accepts only the first ones. */
@@ -38,6 +41,11 @@ export class QuicConnection {
   /** The bytes of each stream that quiche does not accept yet, because the network or the peer is slow. */
   readonly #waiting = new Map<number, { readonly pieces: Uint8Array[]; isLast: boolean }>();
   #waitingBytes = 0;
+  /** All work for this connection runs inside it. */
+  readonly boundary = new Boundary(
+    ({ message }) => this.close(GENERAL_ERROR, message),
+    () => this.#end(),
+  );
   #timer: NodeJS.Timeout | undefined;
   #isEstablished = false;
   #isClosed = false;
@@ -112,7 +120,7 @@ export class QuicConnection {
 
   /** Makes the peer respond, so that the connection does not count as idle. */
   keepAlive(): void {
-    this.quic.sendAckEliciting();
+    this.boundary.run(() => this.quic.sendAckEliciting());
     this.#flushSoon();
   }
 
@@ -123,7 +131,7 @@ export class QuicConnection {
     } catch {
       // It is closing already.
     }
-    this.flush();
+    this.boundary.run(() => this.flush());
   }
 
   /** Sends everything that can be sent now. */
@@ -139,7 +147,7 @@ export class QuicConnection {
     clearTimeout(this.#timer);
     if (this.quic.isClosed()) return this.#end();
     const due = this.quic.timeout();
-    if (due !== null) this.#timer = setTimeout(() => this.#timeout(), Math.max(1, due));
+    if (due !== null) this.#timer = setTimeout(() => this.boundary.run(() => this.#timeout()), Math.max(1, due));
   }
 
   #next(packet: Uint8Array) {
@@ -159,10 +167,12 @@ export class QuicConnection {
   #flushSoon(): void {
     if (this.#isFlushDue) return;
     this.#isFlushDue = true;
-    setImmediate(() => {
-      if (this.#hasReceived) this.#processStreams();
-      else if (this.#isFlushDue) this.flush();
-    });
+    setImmediate(() =>
+      this.boundary.run(() => {
+        if (this.#hasReceived) this.#processStreams();
+        else if (this.#isFlushDue) this.flush();
+      }),
+    );
   }
 
   /** Passes received data to the handlers, and sends waiting data. */
@@ -227,10 +237,12 @@ export class QuicConnection {
   }
 
   #end(): void {
+    if (this.#isClosed) return;
     this.#isClosed = true;
+    clearTimeout(this.#timer);
     this.#waiting.clear();
     this.#waitingBytes = 0;
     this.#ports.ended();
-    this.handlers?.closed();
+    this.boundary.run(() => this.handlers?.closed());
   }
 }

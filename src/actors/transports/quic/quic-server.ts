@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { createSocket, type Socket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
 import { limits } from '../../../core/base/limits.ts';
+import { catchServerListeners } from '../boundary.ts';
 import { createAddressTokens } from './address-tokens.ts';
 import type { Certificate } from './certificate.ts';
 import { QuicConnection } from './quic-connection.ts';
@@ -107,7 +108,7 @@ export async function startQuicServer(options: QuicServerOptions): Promise<QuicS
     });
     connections.set(connection, { ids: new Set(), host: peer.host });
     addId(connection, dcid);
-    options.accept(connection);
+    connection.boundary.run(() => options.accept(connection));
     connection.receive(packet, peer);
   }
 
@@ -161,6 +162,7 @@ export async function startQuicServer(options: QuicServerOptions): Promise<QuicS
 function bind(host: string, port: number): Promise<Socket> {
   const type = isIPv6(host) ? 'udp6' : 'udp4';
   const socket = createSocket({ type, recvBufferSize: SOCKET_BUFFER_BYTES, sendBufferSize: SOCKET_BUFFER_BYTES });
+  catchServerListeners(socket);
   return new Promise((resolve, reject) => {
     socket.once('error', reject);
     socket.bind(port, host, () => {

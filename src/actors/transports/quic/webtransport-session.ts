@@ -8,12 +8,12 @@
 // Invariants
 //   1. A connection has one session, and the session has one stream for messages. Further sessions and further streams for messages are refused.
 //   2. The client's data is buffered only up to the size limit of a frame. Invalid data ends the connection.
-import { describeError, VedetteError } from '../../../core/base/errors.ts';
+import { VedetteError } from '../../../core/base/errors.ts';
 import { encodeFrame, FRAME, type Frame, FrameReader } from '../../../core/base/net/http3/frames.ts';
 import { decodeHeaders, encodeHeaders, type Headers } from '../../../core/base/net/http3/qpack.ts';
 import { readVarint, varint } from '../../../core/base/net/http3/varint.ts';
 import { limits } from '../../../core/base/limits.ts';
-import type { QuicConnection } from './quic-connection.ts';
+import { GENERAL_ERROR, type QuicConnection } from './quic-connection.ts';
 
 export interface SessionHandlers {
   /** Checks a request for a session. @throws VedetteError if it is refused. */
@@ -38,7 +38,6 @@ const SESSION_STREAM = 0x41;
 const CLOSE_SESSION = 0x2843;
 /** The server's first unidirectional stream. */
 const OWN_CONTROL_STREAM = 3;
-const GENERAL_ERROR = 0x101;
 const REQUEST_REJECTED = 0x10b;
 /** Browsers implement different drafts, which have different settings. */
 const SETTINGS: readonly (readonly [setting: number, value: number])[] = [
@@ -152,16 +151,6 @@ export function serveSession(quic: QuicConnection, handlers: SessionHandlers): v
     if (stream === session || stream === messages) quic.close(0, '');
   }
 
-  /** Closes the connection if the client's data is invalid. */
-  function orClose(act: () => void): void {
-    try {
-      act();
-    } catch (error) {
-      if (!(error instanceof VedetteError)) throw error;
-      quic.close(GENERAL_ERROR, describeError(error));
-    }
-  }
-
   const openTimeout = setTimeout(() => {
     if (messages === null) quic.close(GENERAL_ERROR, 'no session was opened');
   }, limits.webTransport.openMs);
@@ -172,7 +161,7 @@ export function serveSession(quic: QuicConnection, handlers: SessionHandlers): v
       const frame = encodeFrame(FRAME.settings, Uint8Array.from(settings));
       quic.write(OWN_CONTROL_STREAM, Buffer.concat([varint(CONTROL_STREAM), frame]));
     },
-    received: (stream, bytes, isLast) => orClose(() => receive(stream, bytes, isLast)),
+    received: receive,
     reset: ended,
     datagram() {},
     sent: handlers.sent,

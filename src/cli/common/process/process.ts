@@ -7,7 +7,9 @@ import { errorText } from '../../../actors/base/stores/error-text.ts';
 import { packageRoot } from '../../../actors/base/stores/package-root.ts';
 import { describeFileError, fileProblem, systemCode, VedetteError } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
-import { timerDelays } from '../../../streams/time/real-clock.ts';
+import { handleBugs } from '../../../streams/caller-error.ts';
+import { createRealClock, timerDelays } from '../../../streams/time/real-clock.ts';
+import { withBudget } from '../../../streams/warning-budget.ts';
 import { isLogging, logLine, warn } from './log.ts';
 import { guardOutput, printableLines } from '../print/printable.ts';
 import { platform } from '../../../actors/base/stores/platform.ts';
@@ -69,6 +71,8 @@ export function prepareProcess(): void {
   guardOutput([process.stdout, process.stderr]);
   process.on('uncaughtException', fail);
   process.on('unhandledRejection', fail);
+  const warnOfBug = withBudget(warn, createRealClock());
+  handleBugs({ log: (error) => warnOfBug(`a request has failed: ${errorText(error)}`), endProcess: fail });
   // By default, Node.js gives up an address after 250 ms, which is too short for a far server.
   setDefaultAutoSelectFamilyAttemptTimeout(limits.http.addressMs);
   // A closed pipe must not end the process.

@@ -64,7 +64,7 @@ export const receiverSecrets: Secrets<Receiver> = {
     // Earlier releases stored such a URL. That receiver can still be changed.
     const changed = (['url', 'proxy', 'secret', 'ca'] as const).filter((field) => whole[field] !== before?.[field]);
     for (const field of changed) refuseChangedHidden(field, whole[field]);
-    const hidden = changed.find((field) => String(whole[field]).includes(HIDDEN));
+    const hidden = changed.find((field) => typeof whole[field] === 'string' && whole[field].includes(HIDDEN));
     if (hidden === undefined) return withSettings(whole, before);
     throw invalidArgument(
       hidden,

@@ -1,0 +1,68 @@
+// level: slow
+// watchdog: 180s
+// Bad requests to a real dashboard and three real brokers. Each gets an answer, and every process lives on.
+// FUZZ_INPUTS and FUZZ_SEED make a longer run, or another one.
+import { status } from '@grpc/grpc-js';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { METHODS } from '../../../src/actors/base/api/grpc-methods.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { clusterParsers, sendRequest } from '../../fuzz/cluster-parsers.ts';
+import { inputOf, inputText, problemWith } from '../../fuzz/fuzz.ts';
+import { type ClusterProcess, startCluster } from '../../support/cluster-process.ts';
+import { callBroker } from '../../support/grpc-call.ts';
+
+const test = suite('bad requests to real processes');
+const INPUTS = Number(process.env['FUZZ_INPUTS'] ?? 400);
+const SEED = Number(process.env['FUZZ_SEED'] ?? 0);
+const { WriteFormat, WriteRequest } = vedette.v1;
+
+let cluster: ClusterProcess;
+let fuzzer: ReturnType<typeof clusterParsers>;
+
+test.before(async () => {
+  cluster = await startCluster(['--hosts', '1']);
+  fuzzer = clusterParsers(cluster);
+});
+test.after(async () => {
+  fuzzer.client.close();
+  await cluster.stop();
+});
+
+async function assertRefused(request: string, reason: RegExp): Promise<void> {
+  const { status, text = '' } = (await sendRequest(cluster.url, request)) ?? {};
+  assert.is(status, 400, `${request}: ${status} ${text}`);
+  assert.match(text, reason);
+}
+
+test('a body whose error quotes half an emoji is refused, through the dashboard and over gRPC', async () => {
+  for (const body of ['{"a": 😀}', '{"a": NaN, "b": "😀😀😀"}', '{"a": NaN, "bb": "😀😀😀"}']) {
+    await assertRefused(`POST /otlp/v1/metrics ${body}`, /is not an ExportMetricsServiceRequest/);
+    const request = WriteRequest.encode({ format: WriteFormat.OTLP_JSON, body: Buffer.from(body) }).finish();
+    assert.is((await callBroker(fuzzer.client, METHODS.write.path, [request])).code, status.INVALID_ARGUMENT);
+  }
+});
+
+test('an object with a field that every object inherits is refused by its name', async () => {
+  await assertRefused('PUT /api/v1/alerts/receivers/a {"url":{"toString":1}}', /url\.toString/);
+  await assertRefused('POST /api/v1/alerts/drill {"labels":{"__proto__":"a"}}', /labels\.__proto__/);
+});
+
+test("the fuzzer's inputs are answered or refused", async () => {
+  const problems: string[] = [];
+  for (const parser of fuzzer.parsers) {
+    const inputs = parser.name.includes('through') ? INPUTS : INPUTS / 10;
+    for (let number = 0; number < inputs && problems.length < 20; number++) {
+      const input = inputOf(parser, SEED, number);
+      const problem = await problemWith(parser, input);
+      if (problem !== null) problems.push(`${parser.name}: ${inputText(input)}\n${problem.split('\n')[0]}`);
+    }
+  }
+  assert.is(problems.length, 0, problems.join('\n\n'));
+});
+
+test('no process has ended, or has met an unexpected error', () => {
+  assert.not.match(cluster.output(), /internal error|\bERROR\b/, cluster.output());
+});
+
+test.run();
