@@ -12,6 +12,7 @@ import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 import { notifiedAlert } from '../../support/notified-alert.ts';
 import type { ReceiverKind } from '../../../src/core/alerts/receivers/kind-names.ts';
 import type { Answer } from '../../../src/core/alerts/receivers/kind.ts';
+import { payloadOf } from '../../../src/core/alerts/messages/payloads.ts';
 
 const test = suite('delivery of alerts');
 const NOW = Date.UTC(2026, 0, 31);
@@ -252,6 +253,14 @@ test('a field that a receiver does not use gets a warning, which shows no secret
     assert.match(warnings, warning);
     assert.not.match(warnings, 'hunter');
   }
+});
+
+test('Discord is asked to answer only when it has saved the message', () => {
+  const url = 'https://discord.com/api/webhooks/1/x';
+  const urlFor = (written: object) => payloadOf(parseReceiver(written), [notifiedAlert('web-1')], 0).url;
+  assert.is(urlFor({ url }), `${url}?wait=true`);
+  assert.is(urlFor({ url: `${url}?thread_id=5&wait=false` }), `${url}?thread_id=5&wait=true`);
+  assert.is(urlFor({ url, alertmanager: { receiver: 'ops', type: 'discord' } }), `${url}?wait=true`);
 });
 
 test.run();

@@ -1,5 +1,6 @@
 // Messages about alerts, in the form and the size that each kind of receiver accepts.
 import type { Millis } from '../../base/ids.ts';
+import { toUrl } from '../../base/net/url.ts';
 import { integrationPayload } from '../alertmanager/payloads.ts';
 import type { NotifiedAlert } from './notification.ts';
 import { kindOf } from '../receivers/all.ts';
@@ -11,8 +12,17 @@ export type { Payload };
 
 const TITLE_LENGTH_MAX = 200;
 
+function withAddedParameters(receiver: Receiver): Receiver {
+  const { adds } = kindOf(receiver);
+  if (adds === undefined) return receiver;
+  const url = toUrl(receiver.url);
+  for (const [name, value] of Object.entries(adds)) url.searchParams.set(name, value);
+  return { ...receiver, url: url.href };
+}
+
 /** @param isPlain true to leave out the templates of alertmanager.yml. */
-export function payloadOf(receiver: Receiver, alerts: readonly NotifiedAlert[], now: Millis, isPlain = false): Payload {
+export function payloadOf(stored: Receiver, alerts: readonly NotifiedAlert[], now: Millis, isPlain = false): Payload {
+  const receiver = withAddedParameters(stored);
   const { url, alertmanager: settings } = receiver;
   const { format, payload } = kindOf(receiver);
   const entries = entriesOf(alerts);

@@ -27,6 +27,8 @@ export interface Kind {
   readonly needs?: Readonly<Record<string, string>>;
   /** All parameters that it uses, unless it passes them on. */
   readonly parameters?: readonly string[];
+  /** The parameters that every request gets, whatever the URL says. */
+  readonly adds?: Readonly<Record<string, string>>;
   /** A `token` is sent as a bearer token, unless the URL has a login. The kind itself uses a `key`. */
   readonly secret?: 'token' | 'token before login' | 'key';
   /** @throws VedetteError INVALID_ARGUMENT. Like the warnings, it quotes neither the URL nor the secret. */
