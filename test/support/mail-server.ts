@@ -17,6 +17,7 @@ export async function startMailServer(refusals: Map<string, string>, signed?: Si
       const refusal = refusals.get(verb);
       refusals.delete(verb);
       if (refusal !== undefined) return answer(refusal);
+      if (verb === 'STARTTLS' && !signed) return answer('502 5.5.1 command not implemented');
       if (verb === 'EHLO') greetings.push(line);
       if (verb === 'RCPT') to.push(line.slice('RCPT TO:<'.length, -1));
       if (verb === 'DATA') text = '';

@@ -8,6 +8,7 @@ import { checkLogin } from '../base/net/url-login.ts';
 import { parseStoredReceiver, withFormerKeys } from './receivers/former-keys.ts';
 import { parseMatchers, regexSizeOf } from './send/matchers.ts';
 import { receiverSecrets, shownReceiver } from './receivers/receiver-secrets.ts';
+import { withDefaultSecurity } from './receivers/mail-security.ts';
 import { parseReceiver } from './receivers/parse-receiver.ts';
 import { checkName } from '../base/check-name.ts';
 import { ruleJson } from './rules/rule.ts';
@@ -60,7 +61,7 @@ export const receiverKind = documentKind({
   read: (_, stored) => parseStoredReceiver(stored),
   parse(name, written, { before }): Receiver {
     checkName(name);
-    const receiver = parseReceiver(written);
+    const receiver = withDefaultSecurity(parseReceiver(written), before);
     for (const field of ['url', 'proxy'] as const)
       if (receiver[field] !== before?.[field]) checkLogin(receiver[field] ?? '', field);
     for (const { zone } of receiver.during ?? []) refuseUnclearZone(zone, undefined, 'during');

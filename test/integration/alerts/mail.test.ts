@@ -8,6 +8,7 @@ import * as assert from 'uvu/assert';
 import { createSender } from '../../../src/actors/alerts/send/sender.ts';
 import { sendMessage } from '../../../src/actors/transports/notifications/send-message.ts';
 import { createAuthority, createSelfSigned } from '../../../src/actors/transports/sign-certificates.ts';
+import { parseStoredReceiver } from '../../../src/core/alerts/receivers/former-keys.ts';
 import { parseReceiver } from '../../../src/core/alerts/receivers/parse-receiver.ts';
 import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 import { startMailServer } from '../../support/mail-server.ts';
@@ -21,6 +22,22 @@ function senderTo(written: object, text = 'CPU of web-3 is above 90 %') {
     const outcome = await send(receiver, [notifiedAlert('web-3', { text, why: 'It waits.' })]);
     return outcome.type === 'sent' ? 'sent' : `${outcome.type}: ${outcome.reason}`;
   };
+}
+
+/** A proxy that leads every name to this port. Through it, a server counts as one on another host. */
+async function tunnelTo(port: number): Promise<string> {
+  const tunnels = createServer((socket) => {
+    socket.on('error', () => {});
+    socket.once('data', () => {
+      const onwards = connect(port, '127.0.0.1').on('error', () => {});
+      onwards.once('data', (greeting) => {
+        socket.write(`HTTP/1.1 200 OK\r\n\r\n${String(greeting)}`);
+        socket.pipe(onwards).pipe(socket);
+      });
+    });
+  });
+  await once(tunnels.listen(0, '127.0.0.1').unref(), 'listening');
+  return `http://127.0.0.1:${(tunnels.address() as AddressInfo).port}`;
 }
 
 test('a temporary refusal and a wrong password are reported as such, and the next attempt succeeds', async () => {
@@ -105,22 +122,38 @@ test('the greeting has a real name, which can be set', async () => {
 test('mail passes a proxy, whose answer may come together with the greeting of the server', async () => {
   const authority = await createAuthority();
   const { port, mails, close } = await startMailServer(new Map(), await authority.sign('broker', ['mail.example']));
-  const tunnels = createServer((socket) => {
-    socket.on('error', () => {});
-    socket.once('data', () => {
-      const onwards = connect(port, '127.0.0.1').on('error', () => {});
-      onwards.once('data', (greeting) => {
-        socket.write(`HTTP/1.1 200 OK\r\n\r\n${String(greeting)}`);
-        socket.pipe(onwards).pipe(socket);
-      });
-    });
-  });
-  await once(tunnels.listen(0, '127.0.0.1').unref(), 'listening');
-  const proxy = `http://127.0.0.1:${(tunnels.address() as AddressInfo).port}`;
+  const proxy = await tunnelTo(port);
   const url = 'smtp://ops:hunter2@mail.example/?from=a@example.com&to=b@example.com';
   assert.match(await senderTo({ url, proxy })(), /^retry: unable to verify the first certificate/);
   assert.is(await senderTo({ url, proxy, ca: authority.certificate })(), 'sent');
   assert.is(mails.length, 1);
+  close();
+});
+
+test('mail goes to another host in the clear only with security: none, and a password never does', async () => {
+  const { port, mails, close } = await startMailServer(new Map());
+  const proxy = await tunnelTo(port);
+  const url = 'smtp://relay.example/?from=a@example.com&to=b@example.com';
+  const alertmanager = { receiver: 'ops', type: 'email' };
+  for (const [written, advice] of [
+    [{ url }, 'set security to none'],
+    [{ url: `${url}&security=starttls` }, 'set security to none'],
+    [{ url, alertmanager }, 'set require_tls to false'],
+    [{ url: `${url.replace('//', '//ops:hunter2@')}&security=none` }, 'A password goes to another host only over TLS'],
+  ] as const)
+    assert.match(await senderTo({ ...written, proxy })(), new RegExp(`offers no STARTTLS.*${advice}`));
+  assert.equal(mails, []);
+  assert.is(await senderTo({ url: `${url}&security=none`, proxy })(), 'sent');
+  assert.is(await senderTo({ url, proxy, alertmanager: { ...alertmanager, require_tls: false } })(), 'sent');
+  assert.is(await senderTo(parseStoredReceiver({ url, proxy }))(), 'sent', 'as an earlier release stored it');
+  close();
+});
+
+test('with security: none, mail is still encrypted if the server offers that', async () => {
+  const { port, mails, close } = await startMailServer(new Map(), await createSelfSigned(7));
+  const url = 'smtp://relay.example/?from=a@example.com&to=b@example.com&security=none';
+  assert.is(await senderTo({ url, proxy: await tunnelTo(port) })(), 'sent');
+  assert.is(mails[0]?.isSecure, true);
   close();
 });
 

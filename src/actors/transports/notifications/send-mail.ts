@@ -3,6 +3,7 @@ import { TLSSocket } from 'node:tls';
 import type Composer from 'nodemailer/lib/mail-composer';
 import type SMTPConnection from 'nodemailer/lib/smtp-connection';
 import { mailAddresses } from '../../../core/alerts/receivers/email.ts';
+import { portOf, securityOf } from '../../../core/alerts/receivers/mail-security.ts';
 import { describeError } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { durationText } from '../../../core/base/text/units.ts';
@@ -74,6 +75,12 @@ const step = <T>(smtp: SMTPConnection, begin: (done: (error?: Error | null, resu
     begin((error, result) => (error ? reject(error) : resolve(result)));
   });
 
+function adviceWithoutTls({ password }: URL, { ca, mail }: { readonly ca: string | undefined; readonly mail: Payload['mail'] }): string {
+  if (ca !== undefined) return 'With ca, mail goes only over TLS';
+  if (password !== '') return 'A password goes to another host only over TLS';
+  return `To send in the clear, set ${mail === undefined ? 'security to none' : 'require_tls to false'}`;
+}
+
 /** The transports of nodemailer connect by themselves, and know only the trust of Node.js. So this uses the layer below them. */
 async function withServer<T>(
   url: URL,
@@ -87,25 +94,31 @@ async function withServer<T>(
   const { Connection } = await loadMailer();
   const { ca, proxy, name, mail } = options;
   const [host, secure] = [hostOf(url), url.protocol === 'smtps:'];
-  const port = Number(url.port) || (secure ? 465 : 587);
+  const port = portOf(url);
   const isLocal = proxy === '' && isThisHost(host);
-  // A local Postfix has a certificate that it signed itself, and nobody can come between two programs of one host.
-  const trust = isLocal && ca === undefined ? null : trustOf(options);
+  const allowsClear = url.password === '' && !(mail?.requiresTls ?? securityOf(url) !== 'none');
+  // Nobody can come between two programs of one host.
+  const requireTLS = ca !== undefined || (!isLocal && (secure || !allowsClear));
+  // Many a Postfix has signed its own certificate. Whoever could forge one could also remove the offer of STARTTLS.
+  const trust = requireTLS ? trustOf(options) : null;
   const signal = AbortSignal.timeout(sendMs);
   const connection = await openTcp({ host, port }, options, signal).catch((error: unknown) => {
     throw signal.aborted ? new Error(`no connection within ${durationText(sendMs)}`) : error;
   });
-  // Otherwise the password is sent in the clear if the server does not offer STARTTLS.
-  const requireTLS = (url.password !== '' && !isLocal) || ca !== undefined || (mail?.requiresTls === true && !isLocal);
   const smtp = new Connection({
     ...{ connection, host, port, secure, name, tls: trust?.optionsFor(host) ?? { rejectUnauthorized: false } },
     ...{ connectionTimeout: sendMs, greetingTimeout: sendMs, socketTimeout: sendMs },
     requireTLS,
-    // People write `require_tls: false` for a server whose certificate nobody trusts.
+    opportunisticTLS: true,
+    // As in Alertmanager, `require_tls: false` does not even try it.
     ignoreTLS: mail?.requiresTls === false && !requireTLS,
   });
   try {
-    await step(smtp, (done) => smtp.connect(done));
+    await step(smtp, (done) => smtp.connect(done)).catch((error: MailError) => {
+      if (error.code !== 'ETLS' || error.responseCode === undefined) throw error;
+      const message = `the mail server offers no STARTTLS. ${adviceWithoutTls(url, options)} (${error.response})`;
+      throw Object.assign(error, { message });
+    });
     if (smtp.secure && trust !== null && !acceptsAnyCertificate()) {
       const { _socket: socket } = smtp;
       const problem = socket instanceof TLSSocket ? trust.problemOf(socket, host) : new Error('the connection closed');

@@ -18,7 +18,7 @@ export function mailAddresses({ search }: URL, name: 'from' | 'to'): string {
 export const email: Kind = {
   recognizes: ({ protocol }) => /^smtps?:$/.test(protocol),
   needs: { from: 'a@b', to: 'a@b' },
-  parameters: ['from', 'to', 'hello'],
+  parameters: ['from', 'to', 'hello', 'security'],
   warnings: (_, url) => [
     url.searchParams.has('hello') &&
       helloOf(url) === '' &&

@@ -3,6 +3,7 @@
 import { hash32 } from '../../base/hash.ts';
 import { isObject } from '../../base/is-object.ts';
 import { limits } from '../../base/limits.ts';
+import { migrateReceiver } from '../../migrations/receivers.ts';
 import type { Delivery } from '../alert-log.ts';
 import { parseReceiver } from './parse-receiver.ts';
 import { kindOf } from './all.ts';
@@ -34,7 +35,7 @@ export function withFormerKeys(receiver: Receiver, before: Receiver | undefined)
 
 /** @throws VedetteError INVALID_ARGUMENT */
 export function parseStoredReceiver(stored: unknown): Receiver {
-  if (!isObject(stored) || !Array.isArray(stored['former'])) return parseReceiver(stored);
+  if (!isObject(stored) || !Array.isArray(stored['former'])) return migrateReceiver(parseReceiver(stored));
   const { former, ...written } = stored;
-  return { ...parseReceiver(written), former: former.map(parseReceiver) };
+  return { ...migrateReceiver(parseReceiver(written)), former: former.map(parseReceiver) };
 }

@@ -8,12 +8,13 @@ import { isUrl, toUrl } from '../../base/net/url.ts';
 import { maskedUrl } from './parse-receiver.ts';
 import { kindOf } from './all.ts';
 import { mailAddresses } from './email.ts';
+import { INHERITED, inheritsAt, portOf, PORTS, type Security, securityOf } from './mail-security.ts';
 import type { Receiver } from './receiver.ts';
 
 export interface MailFields {
   readonly server: string;
   readonly port: number;
-  readonly security: 'starttls' | 'tls';
+  readonly security: Security;
   readonly user?: string;
   readonly password?: string;
   readonly from: string;
@@ -21,7 +22,6 @@ export interface MailFields {
 }
 
 const FIELDS = ['server', 'port', 'security', 'user', 'password', 'from', 'to'];
-const PORTS = { starttls: 587, tls: 465 } as const;
 const SERVER = /^(?:[\w.-]{1,253}|\[[\da-f:.]{2,45}\])$/;
 const ADDRESS = /^(?:[^\s@<>,;]+@[^\s@<>,;]+|[^\p{Cc}<>,;]*<[^\s@<>,;]+@[^\s@<>,;]+>)$/u;
 
@@ -31,12 +31,11 @@ const loginOf = ({ username, password }: URL) => ({ user: decoded(username) ?? '
 export function shownMail(text: string): MailFields {
   const url = toUrl(text);
   const { user, password } = loginOf(url);
-  const security = url.protocol === 'smtps:' ? 'tls' : 'starttls';
   const recipients = mailAddresses(url, 'to').split(',');
   return {
     server: url.hostname.toLowerCase(),
-    port: Number(url.port) || PORTS[security],
-    security,
+    port: portOf(url),
+    security: securityOf(url),
     ...(user !== '' && { user: password === '' || user === password ? HIDDEN : user }),
     ...(user !== '' && password !== '' && { password: HIDDEN }),
     from: mailAddresses(url, 'from'),
@@ -61,15 +60,18 @@ function loginText(mail: Fields, field: 'user' | 'password'): string | undefined
   throw invalidArgument(`mail.${field}`, `mail.${field} must be a string: put it in quotes`);
 }
 
-/** @param stored its addresses stay valid, because a URL may have any. A check cannot know them. */
-function parseMail(mail: unknown, stored: MailFields | undefined, isCheck: boolean): MailFields {
+/** @param storedUrl its addresses stay valid, because a URL may have any. A check cannot know them. */
+function parseMail(mail: unknown, storedUrl: string | undefined, isCheck: boolean): MailFields {
   if (!isObject(mail) || Object.keys(mail).some((field) => !FIELDS.includes(field)))
     throw invalidArgument('mail', `mail must have only the fields ${FIELDS.join(', ')}`);
-  const { security = 'starttls', from, to } = mail;
+  const stored = storedUrl === undefined ? undefined : shownMail(storedUrl);
   const server = typeof mail['server'] === 'string' ? mail['server'].trim().toLowerCase() : '';
   if (!SERVER.test(server) || !isUrl(`smtp://${server}`))
     throw invalidArgument('mail.server', 'mail.server must be a host without a port, such as smtp.example.com');
-  if (security !== 'starttls' && security !== 'tls') wrong('security', security, 'write starttls or tls');
+  const inherits = inheritsAt(storedUrl ?? '', server, mail['port'] ?? PORTS.none);
+  const { security = inherits ? 'none' : 'starttls', from, to } = mail;
+  if (security !== 'starttls' && security !== 'tls' && security !== 'none')
+    wrong('security', security, 'write starttls, tls or none');
   const { port = PORTS[security] } = mail;
   if (typeof port !== 'number' || !Number.isInteger(port) || port < 1 || port > 65_535)
     wrong('port', port, 'write a number from 1 to 65535, such as 587');
@@ -114,9 +116,9 @@ function urlOf(mail: MailFields, storedUrl: string | undefined): string {
   }
   const login = mail.user === undefined ? '' : `${whole('user')}:${whole('password')}@`;
   const hello = before?.searchParams.get('hello');
-  const query = Object.entries({ from, to: to.join(), ...(hello && { hello }) }).map(
-    ([name, text]) => `${name}=${encodeURIComponent(text)}`,
-  );
+  const written = security === 'none' && inheritsAt(storedUrl ?? '', server, port) ? INHERITED : security;
+  const parameters = { from, to: to.join(), ...(hello && { hello }), ...(security !== 'tls' && { security: written }) };
+  const query = Object.entries(parameters).map(([name, text]) => `${name}=${encodeURIComponent(text)}`);
   return `${security === 'tls' ? 'smtps' : 'smtp'}://${login}${server}:${port}/?${query.join('&')}`;
 }
 
@@ -128,7 +130,7 @@ export function withMailUrl({ mail, ...written }: Fields, before: Receiver | und
   if (mail === undefined || mail === null) return written;
   const storedUrl = before && kindOf(before).isMail ? before.url : undefined;
   const stored = storedUrl === undefined ? undefined : shownMail(storedUrl);
-  const fields = parseMail(mail, stored, isCheck);
+  const fields = parseMail(mail, storedUrl, isCheck);
   const { url } = written;
   const isMasked = typeof url === 'string' && isUrl(url) && url.trim() === maskedUrl(url);
   const isOfMail =

@@ -47,8 +47,8 @@ function withSettings(whole: Fields, before: Receiver | undefined): Fields {
 }
 
 /** Only the parameters that the kind needs, because others get a warning. */
-function standInQuery({ url, kind, secret }: Fields): string {
-  const { needs, parameters = [] } = kindOf({ kind: typeof kind === 'string' ? kind : kindAt(toUrl(String(url))) });
+function standInQuery(url: string, { kind, secret }: Fields): string {
+  const { needs, parameters = [] } = kindOf({ kind: typeof kind === 'string' ? kind : kindAt(toUrl(url)) });
   // Without a secret, the key is among the parameters.
   return `?${new URLSearchParams(needs ?? Object.fromEntries(secret ? [] : parameters.map((name) => [name, '1'])))}`;
 }
@@ -75,7 +75,7 @@ export const receiverSecrets: Secrets<Receiver> = {
     const written = withMailUrl(given, undefined, true);
     return {
       ...written,
-      ...(isMasked(written['url']) && { url: `${written['url']}${standInQuery(written)}` }),
+      ...(isMasked(written['url']) && { url: `${written['url']}${standInQuery(written['url'], written)}` }),
       ...(written['secret'] === HIDDEN && { secret: '1' }),
       ...(written['ca'] === HIDDEN && { ca: undefined }),
     };

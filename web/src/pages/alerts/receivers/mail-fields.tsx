@@ -62,7 +62,7 @@ export function MailFields(props: { mail: ReturnType<typeof createMailForm> }) {
   });
   function choose(security: string): void {
     const isTls = security === 'tls';
-    setForm('security', isTls ? 'tls' : 'starttls');
+    setForm('security', isTls || security === 'none' ? security : 'starttls');
     if (form.port === (isTls ? '587' : '465')) setForm('port', isTls ? '465' : '587');
   }
   return (
@@ -78,6 +78,7 @@ export function MailFields(props: { mail: ReturnType<typeof createMailForm> }) {
           <select value={form.security} onChange={(event) => choose(event.currentTarget.value)}>
             <option value="starttls">STARTTLS</option>
             <option value="tls">TLS from the start</option>
+            <option value="none">None: may go in the clear</option>
           </select>
         </label>
         <Field label="Port" required {...bound('port')} />
