@@ -5,6 +5,7 @@
 //   anything else    a bug: it is logged, and the caller gets INTERNAL without its text
 import { AssertionError } from '../core/base/assert.ts';
 import { VedetteError } from '../core/base/errors.ts';
+import { callerLeft } from './run-work.ts';
 
 export interface BugHandlers {
   readonly log: (error: unknown) => void;
@@ -25,6 +26,8 @@ export function callerError(error: unknown): VedetteError {
     if (error.code === 'INTERNAL' && error.cause !== undefined) handlers?.log(error.cause);
     return error;
   }
+  // A signal that was aborted without a reason: nobody waits for the answer.
+  if (error instanceof Error && error.name === 'AbortError') return callerLeft();
   if (!(error instanceof AssertionError)) handlers?.log(error);
   else if (handlers === null) throw error;
   else handlers.endProcess(error);

@@ -29,7 +29,7 @@ const metrics = [
 const OTLP = JSON.stringify({ resourceMetrics: [{ resource: { attributes }, scopeMetrics: [{ metrics }] }] });
 
 const SUBSCRIPTIONS = [
-  { op: 'subscribe', id: 'a', hosts: ['web-*'], metrics: ['load{cpu=0}'], backfillMs: 1_000, window: 1, cursor: null },
+  { op: 'subscribe', id: 'a', hosts: ['web-*'], metrics: ['load{cpu=0}'], backfillMs: 1_000, window: 1, warnings: true },
   { op: 'subscribe', id: 'b', kind: 'topk', metric: 'load', labels: { region: 'eu' }, fn: 'max' },
   { op: 'subscribe', id: 'c', kind: 'promql', query: 'sum(load{a="b"})', windowMs: 60_000, stepMs: 1_000 },
   { op: 'update', id: 'a', hosts: ['db-1'], metrics: ['load'], maxRateHz: 1 },

@@ -104,7 +104,7 @@ export function mutateValue(draws: Draws, samples: readonly unknown[]): unknown 
   return value;
 }
 
-const ODD: readonly unknown[] = [null, true, '', [], {}, [[]], { value: 1 }, { toString: 1 }];
+const ODD: readonly unknown[] = [null, true, '', [], {}, [[]], { value: 1 }, { toString: 1 }, '\ud800'];
 
 function changeValue(draws: Draws, value: unknown, samples: readonly unknown[]): unknown {
   const keys = typeof value === 'object' && value !== null ? Object.keys(value) : [];

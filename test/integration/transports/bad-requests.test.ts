@@ -6,11 +6,13 @@ import { status } from '@grpc/grpc-js';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { METHODS } from '../../../src/actors/base/api/grpc-methods.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
 import { vedette } from '../../../src/core/data/proto/proto.ts';
 import { clusterParsers, sendRequest } from '../../fuzz/cluster-parsers.ts';
 import { inputOf, inputText, problemWith } from '../../fuzz/fuzz.ts';
 import { type ClusterProcess, startCluster } from '../../support/cluster-process.ts';
 import { callBroker } from '../../support/grpc-call.ts';
+import { until } from '../../support/until.ts';
 
 const test = suite('bad requests to real processes');
 const INPUTS = Number(process.env['FUZZ_INPUTS'] ?? 400);
@@ -41,6 +43,26 @@ test('a body whose error quotes half an emoji is refused, through the dashboard 
     const request = WriteRequest.encode({ format: WriteFormat.OTLP_JSON, body: Buffer.from(body) }).finish();
     assert.is((await callBroker(fuzzer.client, METHODS.write.path, [request])).code, status.INVALID_ARGUMENT);
   }
+});
+
+test('half an emoji in a short text is stored or refused, and the log stays readable', async () => {
+  const half = '😀'.slice(0, 1);
+  async function send(head: string, body: object): Promise<void> {
+    const answer = await sendRequest(cluster.url, `${head} ${JSON.stringify(body)}`);
+    assert.ok(answer?.status === 200 || answer?.status === 400, `${head}: ${answer?.status} ${answer?.text}`);
+    assert.not.match(answer?.text ?? '', /INTERNAL|UNAVAILABLE|deserializing/);
+  }
+  await send('POST /api/v1/query/batch', { requests: [{ hostId: 'web-1', metrics: [half], pageToken: half }] });
+  await send('POST /api/v1/pull', { op: 'subscribe', id: 'a', kind: 'topk', metric: 'a', labels: { a: half } });
+  const attributes = ['host.name', 'a'].map((key) => ({ key, value: { stringValue: key === 'a' ? half : 'web-9' } }));
+  const dataPoints = [{ timeUnixNano: `${Date.now()}000000`, asDouble: 1, attributes }];
+  const scopeMetrics = [{ metrics: [{ name: 'a', unit: half, gauge: { dataPoints } }] }];
+  await send('POST /otlp/v1/metrics', { resourceMetrics: [{ resource: { attributes }, scopeMetrics }] });
+  await send('PUT /api/v1/alerts/rules/half', { promql: 'vector(1) > 0', for: '0s', message: half });
+  const find = async () =>
+    ((await cluster.json('/api/v1/alerts')) as Json<'AlertList'>).alerts.find(({ rule }) => rule === 'half');
+  await until('the alert is recorded', async () => (await find()) !== undefined, 30_000);
+  await send('POST /api/v1/alerts/acknowledge', { id: (await find())?.id, by: half, note: half });
 });
 
 test('an object with a field that every object inherits is refused by its name', async () => {

@@ -32,7 +32,7 @@ const FIELD_LENGTH_MAX = 250;
 
 /** The text of a status may quote the request. It is sent in percent-encoding, which has no form for half of a surrogate pair. */
 export function sendableText(text: string): string {
-  const whole = text.replaceAll(/\p{Surrogate}/gu, '\uFFFD');
+  const whole = text.toWellFormed();
   let length = Math.min(whole.length, TEXT_BYTES_MAX);
   while (encodeURI(cutText(whole, length)).length > TEXT_BYTES_MAX) length = Math.floor(0.9 * length);
   return cutText(whole, length);
