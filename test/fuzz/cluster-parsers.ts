@@ -29,7 +29,15 @@ const metrics = [
 const OTLP = JSON.stringify({ resourceMetrics: [{ resource: { attributes }, scopeMetrics: [{ metrics }] }] });
 
 const SUBSCRIPTIONS = [
-  { op: 'subscribe', id: 'a', hosts: ['web-*'], metrics: ['load{cpu=0}'], backfillMs: 1_000, window: 1, warnings: true },
+  {
+    op: 'subscribe',
+    id: 'a',
+    hosts: ['web-*'],
+    metrics: ['load{cpu=0}'],
+    backfillMs: 1_000,
+    window: 1,
+    warnings: true,
+  },
   { op: 'subscribe', id: 'b', kind: 'topk', metric: 'load', labels: { region: 'eu' }, fn: 'max' },
   { op: 'subscribe', id: 'c', kind: 'promql', query: 'sum(load{a="b"})', windowMs: 60_000, stepMs: 1_000 },
   { op: 'update', id: 'a', hosts: ['db-1'], metrics: ['load'], maxRateHz: 1 },
@@ -55,7 +63,10 @@ const CALLS = {
   streamMetrics: [{ hostId: 'web-1', metrics: ['load{cpu=0}'], pageToken: '' }],
   reportMetrics: [{ hello: { agentId: 'a', labels: { a: 'b' } } }, { batch: { sequence: 1, frames: [frame] } }],
   Peer: [{ hello: { protocol: 1, brokerId: 'b9', clusterId: 'c' } }, { raft: { messages: [{ group: 1, term: 1 }] } }],
-  InstallSnapshot: [{ offer: { from: 'b9', to: 'broker-1', term: 1, header: 'AAAA', chunks: 1 } }, { chunk: { crc: 1 } }],
+  InstallSnapshot: [
+    { offer: { from: 'b9', to: 'broker-1', term: 1, header: 'AAAA', chunks: 1 } },
+    { chunk: { crc: 1 } },
+  ],
   SendPulses: [{ brokerId: 'b9' }],
 };
 
@@ -70,7 +81,9 @@ export async function sendRequest(url: string, request: string): Promise<{ statu
   if (written === undefined) return null;
   const path = written.replaceAll(/[^!-~]+/g, (part) => Buffer.from(part).toString('hex').replaceAll(/../g, '%$&'));
   const headers = { 'Content-Type': typeOf(path, body), 'Content-Length': Buffer.byteLength(body) };
-  const [response] = (await once(httpRequest(url, { method, path, headers }).end(body), 'response')) as [IncomingMessage];
+  const [response] = (await once(httpRequest(url, { method, path, headers }).end(body), 'response')) as [
+    IncomingMessage,
+  ];
   return { status: response.statusCode ?? 0, text: await readText(response) };
 }
 

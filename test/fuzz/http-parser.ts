@@ -95,21 +95,21 @@ async function handle(
 }
 
 export const DASHBOARD_REQUESTS = [
-    'GET /api/v1/hosts?state=online&limit=10&labels=region=eu',
-    'GET /api/v1/hosts/web-1/metrics?metrics=system.cpu.utilization{cpu=0}&start=-1h&end=now&step=10s&fn=avg',
-    'GET /api/v1/aggregate?metric=system.cpu.utilization&fn=p99&by=region&step=10s&hosts=web-*&start=2027-01-15T07:00:00Z',
-    'GET /api/v1/topk?metric=a&k=5&fn=max&order=asc&other=true&start=1799999000000',
-    'GET /api/v1/machines/b1%2Fbroker?since=3',
-    'GET /prometheus/api/v1/query_range?query=rate(a_total[5m])&start=1799999000&end=1800000000&step=15',
-    'GET /prometheus/api/v1/series?match[]={host="web-1"}&start=1799999000',
-    'POST /prometheus/api/v1/query query=up&time=1800000000',
-    'POST /prometheus/api/v1/write \x05\x10hello',
-    'POST /otlp/v1/metrics \x0a\x00',
-    'POST /api/v1/query/batch {"requests":[{"hostId":"web-1","metrics":["a"],"start":"-1h"}]}',
-    'POST /mcp {"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"top_hosts","arguments":{"metric":"a","k":3,"start":"-1h","search":"a=b*"}}}',
-    'DELETE /api/v1/hosts/web-1',
-    'POST /login?next=/hosts/web-1%3Fsince=1h token=vedette_1_a',
-  ];
+  'GET /api/v1/hosts?state=online&limit=10&labels=region=eu',
+  'GET /api/v1/hosts/web-1/metrics?metrics=system.cpu.utilization{cpu=0}&start=-1h&end=now&step=10s&fn=avg',
+  'GET /api/v1/aggregate?metric=system.cpu.utilization&fn=p99&by=region&step=10s&hosts=web-*&start=2027-01-15T07:00:00Z',
+  'GET /api/v1/topk?metric=a&k=5&fn=max&order=asc&other=true&start=1799999000000',
+  'GET /api/v1/machines/b1%2Fbroker?since=3',
+  'GET /prometheus/api/v1/query_range?query=rate(a_total[5m])&start=1799999000&end=1800000000&step=15',
+  'GET /prometheus/api/v1/series?match[]={host="web-1"}&start=1799999000',
+  'POST /prometheus/api/v1/query query=up&time=1800000000',
+  'POST /prometheus/api/v1/write \x05\x10hello',
+  'POST /otlp/v1/metrics \x0a\x00',
+  'POST /api/v1/query/batch {"requests":[{"hostId":"web-1","metrics":["a"],"start":"-1h"}]}',
+  'POST /mcp {"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"top_hosts","arguments":{"metric":"a","k":3,"start":"-1h","search":"a=b*"}}}',
+  'DELETE /api/v1/hosts/web-1',
+  'POST /login?next=/hosts/web-1%3Fsince=1h token=vedette_1_a',
+];
 
 export const httpParser: Parser = ofText(
   'HTTP requests to a dashboard',

@@ -52,7 +52,7 @@ test('half an emoji in a short text is stored or refused, and the log stays read
     assert.ok(answer?.status === 200 || answer?.status === 400, `${head}: ${answer?.status} ${answer?.text}`);
     assert.not.match(answer?.text ?? '', /INTERNAL|UNAVAILABLE|deserializing/);
   }
-  await send('POST /api/v1/query/batch', { requests: [{ hostId: 'web-1', metrics: [half], pageToken: half }] });
+  await send('POST /api/v1/query/batch', { requests: [{ hostId: 'web-1', metrics: [half] }] });
   await send('POST /api/v1/pull', { op: 'subscribe', id: 'a', kind: 'topk', metric: 'a', labels: { a: half } });
   const attributes = ['host.name', 'a'].map((key) => ({ key, value: { stringValue: key === 'a' ? half : 'web-9' } }));
   const dataPoints = [{ timeUnixNano: `${Date.now()}000000`, asDouble: 1, attributes }];

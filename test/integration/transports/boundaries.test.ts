@@ -98,8 +98,12 @@ test('gRPC: a broken invariant ends the process, and so does a bug in the middle
     assert.equal(fatal.splice(0), ['broken', 'broken']);
 
     let buggyKind = 'hello';
-    consume(peers.accepted, ({ wire }) => consume(wire.inbox, { next: ({ kind }) => kind === buggyKind && bug(), error() {} }));
-    const frames = [{ hello: { brokerId: 'b2' } }, { raft: {} }].map((frame) => vedette.v1.PeerFrame.encode(frame).finish());
+    consume(peers.accepted, ({ wire }) =>
+      consume(wire.inbox, { next: ({ kind }) => kind === buggyKind && bug(), error() {} }),
+    );
+    const frames = [{ hello: { brokerId: 'b2' } }, { raft: {} }].map((frame) =>
+      vedette.v1.PeerFrame.encode(frame).finish(),
+    );
     await callBroker(client, METHODS.Peer.path, frames);
     assert.equal([logged, fatal], [['a bug'], []]);
     buggyKind = 'raft';
@@ -157,7 +161,9 @@ test('HTTP: a broken invariant ends the process, but a caller that leaves is not
   assert.equal(fatal, ['broken']);
   await withHttp({ method: 'POST', access: 'admin' }, async (port) => {
     const socket = connect(port, '127.0.0.1').resume();
-    socket.end('POST /api/v1/a HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 9\r\n\r\n{');
+    socket.end(
+      'POST /api/v1/a HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 9\r\n\r\n{',
+    );
     await once(socket, 'close');
   });
   assert.equal(logged, []);

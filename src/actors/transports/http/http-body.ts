@@ -27,7 +27,9 @@ export function checkEscapes(fields: string, what: 'query' | 'body'): void {
 
 /** A caller that leaves in the middle of its body is no bug. */
 export const readBody = (request: IncomingMessage, kind: BodyKind): Promise<unknown> =>
-  parseBody(request, kind).catch((error: unknown) => Promise.reject(request.readableAborted && !(error instanceof VedetteError) ? callerLeft() : error));
+  parseBody(request, kind).catch((error: unknown) =>
+    Promise.reject(request.readableAborted && !(error instanceof VedetteError) ? callerLeft() : error),
+  );
 
 async function parseBody(request: IncomingMessage, kind: BodyKind): Promise<unknown> {
   if (kind === 'text') return readText(request);

@@ -59,7 +59,11 @@ export async function send(
 function sendStream(response: ServerResponse, body: Readable, status: number, contentType: string): void {
   response.writeHead(status, { 'Content-Type': contentType, 'Cache-Control': 'no-store' });
   // If one of the two fails, this ends the other. The client sees an incomplete response.
-  pipeline(body, response, (error) => error && systemCode(error) !== 'ERR_STREAM_PREMATURE_CLOSE' && callerError(error));
+  pipeline(
+    body,
+    response,
+    (error) => error && systemCode(error) !== 'ERR_STREAM_PREMATURE_CLOSE' && callerError(error),
+  );
 }
 
 /** Answers on a connection that the HTTP server no longer serves, and closes it even if the client does not. */

@@ -41,14 +41,11 @@ class Request extends http.IncomingMessage {
 /** Returns the certificate for a name that a client asks for, or undefined for the usual one. */
 export type ContextFor = (name: string) => SecureContext | undefined;
 
-export function createNodeServer(
-  certificates: Certificates | null,
-  handle: Handler,
-  contextFor?: ContextFor,
-): Server {
+export function createNodeServer(certificates: Certificates | null, handle: Handler, contextFor?: ContextFor): Server {
   const { requestHeadBytesMax, serverIdleMs } = limits.http;
   const options = { IncomingMessage: Request, maxHeaderSize: requestHeadBytesMax, keepAliveTimeout: serverIdleMs };
-  if (certificates === null) return serveRequests(http.createServer(options), handle).on('clientError', answerMalformed);
+  if (certificates === null)
+    return serveRequests(http.createServer(options), handle).on('clientError', answerMalformed);
   // A broker asks its clients for a certificate. Clients without one can still connect, but need a token.
   const requestCert = certificates.role === 'broker';
   const byName: TlsOptions = contextFor ? { SNICallback: (name, done) => done(null, contextFor(name)) } : {};

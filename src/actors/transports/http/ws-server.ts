@@ -30,7 +30,12 @@ const TRY_AGAIN_LATER = 1013;
 const REASON_BYTES_MAX = 123;
 
 /** @param gate the gate of the HTTP server. */
-export function startWsServer(http: HttpServer, path: string, gate: Gate = openGate, clientsMax = CLIENTS_MAX): WsServer {
+export function startWsServer(
+  http: HttpServer,
+  path: string,
+  gate: Gate = openGate,
+  clientsMax = CLIENTS_MAX,
+): WsServer {
   const connections = new Subject<BrowserConnection>();
   const sockets = new WebSocketServer({
     noServer: true,

@@ -75,7 +75,10 @@ const step = <T>(smtp: SMTPConnection, begin: (done: (error?: Error | null, resu
     begin((error, result) => (error ? reject(error) : resolve(result)));
   });
 
-function adviceWithoutTls({ password }: URL, { ca, mail }: { readonly ca: string | undefined; readonly mail: Payload['mail'] }): string {
+function adviceWithoutTls(
+  { password }: URL,
+  { ca, mail }: { readonly ca: string | undefined; readonly mail: Payload['mail'] },
+): string {
   if (ca !== undefined) return 'With ca, mail goes only over TLS';
   if (password !== '') return 'A password goes to another host only over TLS';
   return `To send in the clear, set ${mail === undefined ? 'security to none' : 'require_tls to false'}`;

@@ -251,7 +251,10 @@ const logLines = z
 const Mail = z.strictObject({
   server: text,
   port: count.exactOptional().describe('587 by default, or 465 with `tls`.'),
-  security: z.enum(['starttls', 'tls', 'none']).exactOptional().describe('`tls` is TLS from the start. Only `none` lets mail go to another host in the clear.'),
+  security: z
+    .enum(['starttls', 'tls', 'none'])
+    .exactOptional()
+    .describe('`tls` is TLS from the start. Only `none` lets mail go to another host in the clear.'),
   user: text.exactOptional(),
   password: text.exactOptional().describe('`…` in answers. Leave it out to keep it for the same server.'),
   from: text,
