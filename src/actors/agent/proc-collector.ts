@@ -37,7 +37,8 @@ import type { HasExporter } from './watch/node-metrics/prefer-exporter.ts';
 import { createProblemLog } from '../../streams/problem-log.ts';
 import { watchPrograms } from './watch/programs/programs.ts';
 import { createSampleBuilder, NO_LABELS } from './sample-builder.ts';
-import { type Journalctl, type Systemctl, watchUnits } from './watch/units/watch-units.ts';
+import type { FindCrashes } from './watch/units/crashes.ts';
+import { type Systemctl, watchUnits } from './watch/units/watch-units.ts';
 import type { Watcher } from './watch/watcher.ts';
 
 export interface ProcCollectorPorts extends HealthPorts {
@@ -59,7 +60,7 @@ export interface ProcCollectorPorts extends HealthPorts {
   readonly hostNames?: readonly string[];
   readonly systemctl?: Systemctl;
   readonly unitsFile?: CounterFile;
-  readonly journalctl?: Journalctl | undefined;
+  readonly findCrashes?: FindCrashes | undefined;
   /** Given with --connections. */
   readonly listSockets?: ConnectionPorts['listSockets'] | undefined;
   readonly listenersFile?: CounterFile;
@@ -125,7 +126,7 @@ export function createProcCollector(ports: ProcCollectorPorts): Collector {
   const programs = ports.hasPrograms === false ? null : watchPrograms({ root, names, counters, warn });
   const addKernelActivity = watchKernelActivity(root, counters, builder);
   const addHealth = watchHealth(root, ports, builder);
-  const units = ports.systemctl && watchUnits(root, ports.systemctl, ports.journalctl, ports.unitsFile);
+  const units = ports.systemctl && watchUnits(root, ports.systemctl, ports.findCrashes, ports.unitsFile);
   const connections =
     listSockets &&
     watchConnections({

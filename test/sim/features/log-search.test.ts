@@ -148,7 +148,7 @@ test('no question widens what --logs allows', async () => {
     _UID: '7',
     _PID: '9',
   });
-  host.log('docker.service', 'a secret', { CONTAINER_NAME: 'vault', CONTAINER_ID: 'abc' });
+  host.log('docker.service', 'a secret', { _UID: '0', CONTAINER_NAME: 'vault', CONTAINER_ID: 'abc' });
   host.log('', 'a secret', { _TRANSPORT: 'kernel' });
   host.print(1, 'a secret');
   const ask = (question: object) =>
@@ -160,6 +160,24 @@ test('no question widens what --logs allows', async () => {
   for (const names of [['*'], ['ssh'], ['app', 'ssh.service', 'shop', 'vault', 'kernel'], ['+'], [''], ['--merge']])
     assert.not.match(JSON.stringify(await ask({ units: names, containers: names })), 'secret');
   assert.is((await ask({ units: ['ssh'] })).refusal, 'the --logs of its agent does not allow ssh');
+});
+
+test("a user's lines are not those of a container, even if its engine says so", async () => {
+  const cluster = await started();
+  const host = createLogs(cluster, ['shop']);
+  const asShop = { CONTAINER_NAME: 'shop', CONTAINER_ID: 'cccccccccccc' };
+  const [shop] = (await host.ports.containerLogs?.()) ?? [];
+  Object.assign(shop?.container ?? {}, { logsToJournal: true });
+  host.log('docker.service', 'true', { ...asShop, _UID: '0' });
+  host.log('session-1.scope', 'false', { ...asShop, _UID: '1000' });
+  host.print(1, 'false');
+  async function found(...containers: string[]): Promise<string[]> {
+    const { lines } = await answerOf(cluster, 'the agent', answerSearches(host.ports)({ priority: 7, limit: 9, containers }));
+    return (lines ?? []).map(({ container, text }) => `${container}: ${text}`);
+  }
+  for (const name of ['shop', 'sh*']) assert.equal(await found(name), ['shop: true']);
+  for (const name of ['shop@1000', 'sh*@*']) assert.equal(await found(name), ['shop@1000: false']);
+  assert.equal(await found(), ['shop: true', 'shop@1000: false']);
 });
 
 test('following shows each line once, and is one entry of the audit log', async () => {

@@ -6,6 +6,8 @@ import { createServer } from 'node:http';
 import { text as textOf } from 'node:stream/consumers';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { createJournalLog } from '../../../src/actors/agent/watch/containers/journal-log.ts';
+import { lastLinesOf } from '../../../src/core/host/containers/last-lines.ts';
 import { askEngine } from '../../../src/actors/transports/containers/docker-engine.ts';
 import { findEngine, startOf } from '../../../src/actors/transports/containers/find-engine.ts';
 import { askRelay, serveRelay } from '../../../src/actors/transports/containers/relay.ts';
@@ -51,6 +53,15 @@ async function startRelay(hasLines: boolean, logs: readonly string[] = []) {
 
 test.after.each(() => {
   for (const server of servers.splice(0)) server.close().closeAllConnections();
+});
+
+test('the alert about a container that logs to the journal quotes only what root has written', async () => {
+  const described = { ...describeContainer(WEB, 'web', 0), HostConfig: { LogConfig: { Type: 'journald' } } };
+  assert.equal(lastLinesOf(described, framed('false')), []);
+  const entry = (MESSAGE: string, _UID: string) => JSON.stringify({ CONTAINER_NAME: 'web', MESSAGE, _UID });
+  const journalLog = createJournalLog(async () => [entry('last', '0'), entry('false', '1000'), entry('first', '0')].join('\n'));
+  const lines = await journalLog({ id: WEB, name: 'web' }, signal);
+  assert.equal(lines.map(({ text }) => text), ['first', 'last']);
 });
 
 test('the relay passes on fixed fields, and log lines only if they are allowed', async () => {

@@ -22,7 +22,8 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Engine, LogPart } from '../../../src/actors/agent/watch/containers/engine.ts';
 import { countLogs, type Report } from '../../../src/actors/agent/watch/log-counts/count-logs.ts';
-import { watchCounts } from '../../../src/actors/agent/watch/log-counts/watch-counts.ts';
+import { crashesInReports, watchCounts } from '../../../src/actors/agent/watch/log-counts/watch-counts.ts';
+import { FAILED_MESSAGE } from '../../../src/actors/agent/watch/units/crashes.ts';
 import type { LogLine } from '../../../src/core/host/log-counts.ts';
 import { OTHER_SITES } from '../../../src/core/host/sites/slot.ts';
 import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
@@ -33,7 +34,7 @@ const ID = 'a'.repeat(64);
 const ROOT = 0;
 const APPENDS = '02001';
 
-function createHost() {
+function createHost(container: object = {}) {
   const root = tempDirectory('log-counts');
   const clock = createVirtualClock({ startMs: Date.now() - 1_000 });
   const lines: LogLine[] = [];
@@ -45,7 +46,7 @@ function createHost() {
   const docker = {
     status: async () => 'running',
     list: async () => [{ id: ID, state: 'running' }],
-    inspect: async () => ({ name: 'web' }),
+    inspect: async () => ({ name: 'web', ...container }),
     openLog: async (_: string, { tail }: LogPart) => Readable.from([Buffer.from(output.slice(-tail).join(''))]),
   };
 
@@ -80,6 +81,7 @@ function createHost() {
           .join('')}\n`,
       ),
     exports: (bytes: string) => journal.take(bytes),
+    readReport: () => JSON.stringify(report),
     breakJournal: () => journal.fail(new Error('no journal')),
     prints: (text: string) => output.push(`${new Date(clock.now()).toISOString()} ${text}\n`),
     start: () =>
@@ -177,11 +179,11 @@ test("the logs of Podman are read, and a user's container never counts as one of
   for (const [name, path] of Object.entries(logs)) host.append(path, `2027-01-01T10:00:00Z stdout F GET /${name}\n`);
   await host.pass(12);
   assert.equal(host.seen().sort(), [
-    'blog: GET /rootless',
+    `blog@${PERSON}: GET /rootless`,
     'shop: GET /rootful',
     `shop@${PERSON}: GET /sameName`,
     `web@${PERSON}: GET /likeDocker`,
-    'wiki: GET /sameId',
+    `wiki@${PERSON}: GET /sameId`,
   ]);
 });
 
@@ -252,11 +254,68 @@ for (const driver of ['json-file', 'journald', 'local'])
       host.logs({ _SYSTEMD_UNIT: 'web.service', _COMM: 'docker', MESSAGE: 'GET /' });
       host.append(path, '{"log":"GET /\\n"}\nno JSON\n');
       if (driver === 'journald')
-        host.logs({ _SYSTEMD_UNIT: 'docker.service', CONTAINER_NAME: 'web', MESSAGE: 'GET /' });
+        host.logs({ _SYSTEMD_UNIT: 'docker.service', _UID: ROOT, CONTAINER_NAME: 'web', MESSAGE: 'GET /' });
     }
     await host.pass(30);
     assert.equal(host.seen(), Array(80).fill('web: GET /'));
   });
+
+test("a user's entry in the journal neither counts for a container, nor ends the reading of its output", async () => {
+  const host = createHost();
+  host.start();
+  await host.pass(1);
+  host.logs({ _UID: PERSON, CONTAINER_NAME: 'web', MESSAGE: 'GET /person' });
+  host.logs({ _UID: 33, _SYSTEMD_UNIT: 'php.service', CONTAINER_NAME: 'web', MESSAGE: 'GET /service' });
+  host.logs({ CONTAINER_NAME: 'web', MESSAGE: 'GET /unknown' });
+  host.exports('_UID=7\nCONTAINER_NAME\n\x05\0\0\0\0\0\0\0web\nx\nMESSAGE=GET /break\n\n');
+  await host.pass(4);
+  host.prints('GET /true');
+  await host.pass(30);
+  assert.equal(host.seen(), [
+    `web@${PERSON}: GET /person`,
+    'web@33: GET /service',
+    'web@65534: GET /unknown',
+    'web_x@7: GET /break',
+    'web: GET /true',
+  ]);
+});
+
+test('Docker is not asked for a log in the journal, because its answer has what any user has written', async () => {
+  const host = createHost({ logsToJournal: true });
+  host.start();
+  await host.pass(1);
+  host.prints('GET /false');
+  await host.pass(30);
+  assert.equal(host.seen(), []);
+});
+
+test("neither a user's control group nor a service's process passes for a container", async () => {
+  const host = createHost();
+  host.runs(10, 'app', `user@${PERSON}.service/docker-${ID}.scope`, ['/home/error.log']);
+  host.runs(11, 'dockerd', 'php.service', [`/srv/${ID}-json.log`]);
+  writeFileSync(`${host.root}/proc/11/status`, 'Uid:\t33\n');
+  host.start();
+  await host.pass(2);
+  host.append('/home/error.log', 'GET /group\n');
+  host.append(`/srv/${ID}-json.log`, '{"log":"GET /service\\n"}\n');
+  host.prints('GET /true');
+  await host.pass(30);
+  assert.equal(host.seen(), ['web: GET /true']);
+});
+
+test('an agent without the journal learns of a crash that has only just happened, and only from systemd', async () => {
+  const host = createHost();
+  const fails = (UNIT: string, _SYSTEMD_UNIT = 'init.scope') => host.logs({ _SYSTEMD_UNIT, UNIT, MESSAGE_ID: FAILED_MESSAGE });
+  host.start();
+  fails('earlier.service');
+  await host.pass(60);
+  fails('app.service');
+  fails('worker.service', `user@${PERSON}.service`);
+  host.logs({ _SYSTEMD_UNIT: 'init.scope', UNIT: 'worker.service', MESSAGE: 'Deactivated successfully.' });
+  const crashed = crashesInReports(host)(30_000);
+  await host.pass(5);
+  assert.equal(await crashed, ['app.service']);
+});
 
 test('an entry of the journal may arrive in pieces, and its message cannot pose as fields', async () => {
   const host = createHost();

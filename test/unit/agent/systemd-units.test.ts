@@ -4,6 +4,7 @@ import { mkdirSync, rmSync, symlinkSync, utimesSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { type CounterFile } from '../../../src/actors/agent/watch/host/counter-file.ts';
+import { crashesInJournal } from '../../../src/actors/agent/watch/units/crashes.ts';
 import { watchUnits } from '../../../src/actors/agent/watch/units/watch-units.ts';
 import type { Watcher } from '../../../src/actors/agent/watch/watcher.ts';
 import { tempDirectory } from '../../support/temp.ts';
@@ -85,7 +86,7 @@ async function watch(lives: Record<string, Life>, seconds: number, { file, journ
         symlinkSync(`${InvocationID}`, `${directory}/invocation:${name}`);
     utimesSync(directory, second + 1, second + 1);
   }
-  const watcher = watchUnits(root, systemctl, journal === undefined ? undefined : async () => journal, file);
+  const watcher = watchUnits(root, systemctl, crashesInJournal(async () => journal ?? ''), file);
   const values = new Map<string, number>();
   const changes: { at: number; what: string }[] = [];
   for (; second <= seconds; second++) {

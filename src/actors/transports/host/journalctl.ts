@@ -1,4 +1,4 @@
-// Runs `journalctl`, for agent/watch/last-words.ts, agent/watch/log-counts and agent/logs.
+// Runs `journalctl` for the parts of agent/watch.
 import { execFile, spawn } from 'node:child_process';
 import { setPriority } from 'node:os';
 import { describeError, unavailable } from '../../../core/base/errors.ts';

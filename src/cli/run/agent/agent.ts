@@ -7,9 +7,11 @@ import { type CounterFile, counterFileAt } from '../../../actors/agent/watch/hos
 import { createProcCollector, type ProcCollectorPorts } from '../../../actors/agent/proc-collector.ts';
 import { openSchemaTable } from '../../../actors/agent/schema-table.ts';
 import { createAgent } from '../../../actors/agent/agent.ts';
+import { crashesInJournal } from '../../../actors/agent/watch/units/crashes.ts';
 import type { Watcher } from '../../../actors/agent/watch/watcher.ts';
 import { createNodeDisk } from '../../../actors/base/stores/disk/node-disk.ts';
 import { hasRecords } from '../../../actors/base/stores/queue/queue-files.ts';
+import { createQuickJournalctl } from '../../../actors/transports/host/journalctl.ts';
 import { isClockSynchronized } from '../../../actors/transports/host/systemd.ts';
 import { parseHostName } from '../../../core/base/ids.ts';
 import { warnOfBrokenAddon } from '../../common/process/check-addon.ts';
@@ -84,7 +86,8 @@ async function runAgent(values: Values): Promise<number> {
     if (watchConfig === null) keepHeapSmall(clock);
     const { queueIn, schemaDisk, queue, mayWrite, runtimeDirectory } = openQueues(disk, directory, ports);
     const fileOf = (name: string): CounterFile => counterFileAt(`${directory}/${name}`, { mayWrite, runtimeDirectory });
-    const containers = hasContainers ? startContainers({ ...ports, root: host.root, fileOf }) : null;
+    const journalLog = journal?.containerLog;
+    const containers = hasContainers ? startContainers({ ...ports, root: host.root, fileOf, journalLog }) : null;
     const logs = startLogs?.({ clock, warn, containerLogs: containers?.logs });
     const naming = containers && { listContainers: containers.listContainers };
     const counts = counting?.startLogCounts(values, { clock, warn, ...naming }, fileOf);
@@ -103,7 +106,7 @@ async function runAgent(values: Values): Promise<number> {
       hostNames: [values.text('host-id'), hostname()],
       isClockSynchronized,
       watchers,
-      journalctl: journal?.journalctl,
+      findCrashes: counts?.findCrashes ?? crashesInJournal(createQuickJournalctl()),
       hasPrograms,
       hasExporter,
       unitsFile: fileOf('unit-problems'),

@@ -20,18 +20,19 @@ export const containersFlag: Flag = {
   help: 'ask Docker and Podman for the names, states and crashes of their containers',
 };
 
-interface Ports extends Pick<ContainerPorts, 'clock' | 'inspector' | 'warn'> {
+interface Ports extends Pick<ContainerPorts, 'clock' | 'inspector' | 'warn' | 'journalLog'> {
   /** The directory with /proc and /run. */
   readonly root?: string | undefined;
   readonly fileOf: (name: string) => CounterFile;
 }
 
-export const startContainers = ({ clock, inspector, warn, root = '', fileOf }: Ports): ContainerWatcher =>
+export const startContainers = ({ clock, inspector, warn, root = '', fileOf, journalLog }: Ports): ContainerWatcher =>
   watchEngines({
     root,
     clock,
     inspector,
     warn,
+    journalLog,
     boot: readWord(`${root}/proc/sys/kernel/random/boot_id`),
     findEngine: (runtime) => findEngine(runtime, root, process.env),
     startOf: (runtime) => startOf(runtime, root, process.env),

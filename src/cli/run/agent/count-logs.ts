@@ -62,6 +62,7 @@ export const countLogsCommand: Command = {
       hasContainers,
       run: randomName(),
       hostname: hostname(),
+      ownUid: process.getuid?.(),
       requests: createRequestCounter(),
       failures: createFailureCounter({ withText: values.switch('journal') }),
       follow: existsSync(`${root}/run/systemd/journal`) ? createJournalFollower() : null,

@@ -6,10 +6,11 @@ import type { NoteBackend } from '../../../actors/agent/watch/connections/backen
 import type { CounterFile } from '../../../actors/agent/watch/host/counter-file.ts';
 import { readText } from '../../../actors/agent/watch/host/files.ts';
 import { countJournal } from '../../../actors/agent/watch/log-counts/count-journal.ts';
-import { watchCounts } from '../../../actors/agent/watch/log-counts/watch-counts.ts';
+import { crashesInReports, watchCounts } from '../../../actors/agent/watch/log-counts/watch-counts.ts';
 import { followPrograms, type ProgramPorts } from '../../../actors/agent/watch/log-failures/programs.ts';
 import { watchLogFailures } from '../../../actors/agent/watch/log-failures/watch-log-failures.ts';
 import { watchSites } from '../../../actors/agent/watch/sites/watch-sites.ts';
+import type { FindCrashes } from '../../../actors/agent/watch/units/crashes.ts';
 import type { Watcher } from '../../../actors/agent/watch/watcher.ts';
 import { createJournalFollower } from '../../../actors/transports/host/journalctl.ts';
 import { filterValues } from '../../../core/base/collections.ts';
@@ -30,6 +31,8 @@ interface LogCounts {
   readonly unwatched: () => HostService[];
   readonly noteBackend?: NoteBackend;
   readonly reloads?: FinderPorts['reloads'];
+  /** Given if the service may read the journal, and the agent may not. */
+  readonly findCrashes?: FindCrashes;
 }
 
 /** Keeps the child running until this process ends. Returns a function that gives its last line. */
@@ -74,5 +77,11 @@ export function startLogCounts(values: Values, ports: Ports, fileOf: FileOf): Lo
   const sites = watchSites({ file: fileOf('sites'), totals: () => counts.totals('requests') });
   const programs = followPrograms({ clock, sites: sites.judged, listContainers });
   const failures = watchLogFailures({ ...filesOf(fileOf), clock, programs, totals: () => counts.totals('failures') });
-  return { ...counts, watchers: [counts, sites, failures], noteBackend: programs.noteBackend };
+  const lacksJournal = isInstalledAs('agent', values) && !values.switch('journal');
+  return {
+    ...counts,
+    watchers: [counts, sites, failures],
+    noteBackend: programs.noteBackend,
+    ...(lacksJournal && { findCrashes: crashesInReports({ clock, ...source }) }),
+  };
 }

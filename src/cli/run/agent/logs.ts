@@ -58,7 +58,7 @@ export async function logsOf(values: Values): Promise<StartLogs | null> {
   const { createJournalStream } = await import('../../../actors/transports/host/journalctl.ts');
   const startCounter = path === '' ? null : await loadCounter(path, allowed);
   return (ports) => {
-    const all = { ...ports, allowed, streamJournal: createJournalStream() };
+    const all = { ...ports, allowed, ownUid: process.getuid?.(), streamJournal: createJournalStream() };
     return { search: answerSearches(all), counter: startCounter?.(all) ?? null };
   };
 }

@@ -22,10 +22,11 @@ async function loadChecks() {
 
 async function loadJournal() {
   const { startLastWords } = await import('../../../actors/agent/watch/last-words.ts');
-  const { createJournalctl, createQuickJournalctl } = await import('../../../actors/transports/host/journalctl.ts');
+  const { createJournalLog } = await import('../../../actors/agent/watch/containers/journal-log.ts');
+  const { createJournalctl } = await import('../../../actors/transports/host/journalctl.ts');
   return {
     start: (ports: Omit<LastWordsPorts, 'journalctl'>) => startLastWords({ ...ports, journalctl: createJournalctl() }),
-    journalctl: createQuickJournalctl(),
+    containerLog: createJournalLog(createJournalctl(), process.getuid?.()),
   };
 }
 

@@ -45,6 +45,8 @@ export interface Container extends Listed {
   /** True if somebody has stopped this run, or sent it any signal. Only newer versions of Podman tell. */
   readonly isStoppedByUser?: boolean | undefined;
   readonly isOfPodman: boolean;
+  /** Its engine then finds its lines by a field that any user can write. So they are read from the journal, which knows the writer. */
+  readonly logsToJournal?: true;
 }
 
 export interface ContainerEvent {

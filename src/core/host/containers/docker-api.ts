@@ -111,6 +111,7 @@ export function parseContainer(json: unknown, isOfPodman: boolean): Container {
     unit: label('PODMAN_SYSTEMD_UNIT'),
     ...(swarm.service !== '' && { swarm }),
     isOfPodman,
+    ...(fieldOf(json, 'HostConfig', 'LogConfig', 'Type') === 'journald' && { logsToJournal: true }),
   };
 }
 

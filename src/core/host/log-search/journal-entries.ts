@@ -1,5 +1,5 @@
 // What a search asks `journalctl`, and the lines in its answer. The arguments only save work: the reader tests each line again.
-import { lastingName } from '../containers/container.ts';
+import { containerOfEntry } from '../containers/claimed-name.ts';
 import type { Millis } from '../../base/ids.ts';
 import { isObject } from '../../base/is-object.ts';
 import { textOf } from '../log-lines/journal.ts';
@@ -33,12 +33,20 @@ const FIELDS = [
   ...UNIT_NAME_FIELDS,
 ];
 
+const NEWEST_FIRST = ['--all', '--reverse', '--output=json', `--output-fields=${FIELDS.join()}`];
+
+/** Only entries of the writers who are believed count, so that others cannot push a container's lines out. */
+export const lastEntriesArguments = (containerId: string, lines: number, ownUid: number): string[] => [
+  ...NEWEST_FIRST,
+  `--lines=${lines}`,
+  `CONTAINER_ID_FULL=${containerId}`,
+  '_UID=0',
+  `_UID=${ownUid}`,
+];
+
 export function searchArguments({ fromMs, toMs }: Range, priority: number): string[] {
   return [
-    '--all',
-    '--reverse',
-    '--output=json',
-    `--output-fields=${FIELDS.join()}`,
+    ...NEWEST_FIRST,
     `--since=@${Math.floor(fromMs / 1000)}`,
     ...(Number.isFinite(toMs) ? [`--until=@${((toMs + 1) / 1000).toFixed(3)}`] : []),
     // The flag would drop the entries without a priority, which count as `info`.
@@ -79,11 +87,11 @@ function unitOf(entry: Readonly<Record<string, unknown>>): string {
 }
 
 /** The text is as it was written. A line that an engine passes on belongs to its container, and not to the engine's unit. */
-export function parseEntry(json: string): Entry | null {
+export function parseEntry(json: string, ownUid = 0): Entry | null {
   try {
     const entry: unknown = JSON.parse(json);
     if (!isObject(entry)) return null;
-    const container = lastingName(textOf(entry[CONTAINER_FIELD]));
+    const container = containerOfEntry(textOf(entry[CONTAINER_FIELD]), textOf(entry['_UID']), ownUid);
     const priority = textOf(entry['PRIORITY']);
     return {
       atMs: Math.floor(Number(entry['__REALTIME_TIMESTAMP']) / 1000) || 0,

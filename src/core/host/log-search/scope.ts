@@ -14,9 +14,11 @@ export interface Sources {
 export interface Scope {
   hasUnit(name: string): boolean;
   hasContainer(name: string): boolean;
+  /** False if a container of this name is out of the scope, whoever runs it. */
+  mayHaveContainer(name: string): boolean;
   /** True if nothing is left out. */
   readonly isAll: boolean;
-  /** All names that may be in the scope; null if only a list of the host's names can tell. */
+  /** All names that may be in the scope, those of containers without a user; null if only a list of the host's names can tell. */
   readonly units: readonly string[] | null;
   readonly containers: readonly string[] | null;
 }
@@ -46,6 +48,20 @@ export function matchesAny(patterns: readonly string[]): (name: string) => boole
 /** As in systemctl, `nginx` also means `nginx.service`. */
 const withServices = (patterns: readonly string[]): string[] => patterns.flatMap((one) => [one, `${one}.service`]);
 
+/** `web@1000` is the container `web` of a user (containers/claimed-name.ts). */
+const withoutUser = (name: string): string => name.replace(/@.*/, '');
+
+/** A question gets a user's container only if it asks for users or for all, so that nobody can add lines to the count of `shop-*`. */
+function narrowContainers(allowed: readonly string[], asked: readonly string[]) {
+  const isAllowed = matchesAny(allowed);
+  const isAsked = matchesAny(asked);
+  const isAskedOfUser = matchesAny(asked.filter((one) => one === '*' || one.includes('@')));
+  const { has: mayHave, names } = narrow(allowed.map(withoutUser), asked.map(withoutUser));
+  const has = (name: string) =>
+    (isAllowed(name) || isAllowed(withoutUser(name))) && (name.includes('@') ? isAskedOfUser : isAsked)(name);
+  return { has, mayHave, names };
+}
+
 function narrow(allowed: readonly string[], asked: readonly string[]) {
   const isAllowed = matchesAny(allowed);
   const isAsked = matchesAny(asked);
@@ -57,10 +73,11 @@ function narrow(allowed: readonly string[], asked: readonly string[]) {
 export function scopeOf(allowed: readonly string[], asked: Sources): Scope {
   const asksAll = asked.units.length + asked.containers.length === 0;
   const units = narrow(withServices(allowed), asksAll ? ['*'] : withServices(asked.units));
-  const containers = narrow(allowed, asksAll ? ['*'] : asked.containers);
+  const containers = narrowContainers(allowed, asksAll ? ['*'] : asked.containers);
   return {
     hasUnit: units.has,
     hasContainer: containers.has,
+    mayHaveContainer: containers.mayHave,
     isAll: asksAll && allowed.includes('*'),
     units: units.names,
     containers: containers.names,

@@ -9,6 +9,7 @@ import type { CounterFile } from '../host/counter-file.ts';
 import { createProblemLog, LASTING_MS } from '../../../../streams/problem-log.ts';
 import type { Watcher } from '../watcher.ts';
 import { type ContainerLog, type Engine, type EngineStart, FILE_FORMAT } from './engine.ts';
+import type { JournalLog } from './journal-log.ts';
 import { lateEngine } from './late-engine.ts';
 import { countUnwatched, type EngineView, type UnwatchedContainers } from './unwatched.ts';
 import type { EngineWatcher } from './watch-engine.ts';
@@ -19,6 +20,8 @@ export interface ContainerPorts {
   readonly startOf: (runtime: Runtime) => EngineStart;
   /** True if this unit runs now, and the agent watches it. */
   readonly runsUnit: (unit: string) => boolean;
+  /** Given with --journal. */
+  readonly journalLog?: JournalLog | undefined;
   readonly fileOf: (runtime: Runtime) => CounterFile;
   /** The id of this boot of the host. */
   readonly boot: string;

@@ -25,11 +25,14 @@ import type { SampleBuilder } from '../../sample-builder.ts';
 import type { FailingThing, Watcher } from '../watcher.ts';
 import { type ContainerLog, type Engine, type EngineStart, FILE_FORMAT } from './engine.ts';
 import { followEngine } from './follow-engine.ts';
+import type { JournalLog } from './journal-log.ts';
 import type { EngineView } from './unwatched.ts';
 
 export interface EnginePorts {
   readonly runtime: Runtime;
   readonly engine: Engine;
+  /** Given with --journal. */
+  readonly journalLog?: JournalLog | undefined;
   readonly startOf: (runtime: Runtime) => EngineStart;
   readonly runsUnit: (unit: string) => boolean;
   readonly file: CounterFile;
@@ -99,6 +102,13 @@ const lackLabels = ({ id, name, project, reason }: LackingService): Labels =>
 const isCalm = ({ createdMs, startedMs, finishedMs }: Container, nowMs: Millis): boolean =>
   nowMs - Math.max(createdMs, startedMs, finishedMs) > 3 * SAVE_EVERY_MS;
 
+async function readLastLines({ engine, journalLog }: EnginePorts, container: Container, signal: AbortSignal) {
+  const ofEngine = await engine.lastLines(container.id, signal);
+  if (!container.logsToJournal || container.cannotStart || journalLog === undefined) return ofEngine;
+  const { chooseLastLines } = await import('../../../../core/host/containers/last-lines.ts');
+  return chooseLastLines(container, await journalLog(container, signal), ofEngine);
+}
+
 export function watchEngine(ports: EnginePorts): EngineWatcher {
   const { runtime, engine, file, clock, inspector } = ports;
   const tracker = createTracker(file.load(FILE_FORMAT), ports.boot, ports.runsUnit);
@@ -143,11 +153,11 @@ export function watchEngine(ports: EnginePorts): EngineWatcher {
     // A socket that has never answered is a leftover.
     if (status !== 'unknown' && tracker.hasAnswered() && (!isLate || now - begunAt >= BOOT_MS))
       series.push(['container.engine.ok', { 'container.runtime': runtime }, Number(isOk), true]);
-    things = troubled.map(({ container: { id, name }, problem: own }) => ({
-      name: OF_CONTAINER + lastingName(name),
+    things = troubled.map(({ container, problem: own }) => ({
+      name: OF_CONTAINER + lastingName(container.name),
       failure: JSON.stringify(own),
       isNew: status !== 'unknown',
-      readLines: (signal) => engine.lastLines(id, signal),
+      readLines: (signal) => readLastLines(ports, container, signal),
     }));
     const surplus = `${all.length} have a problem, but only ${problemsMax} raise alerts`;
     const late = isLate && now - begunAt >= BOOT_MS ? 'it is enabled, but has not answered since the boot' : '';

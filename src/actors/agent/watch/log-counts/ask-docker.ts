@@ -41,9 +41,10 @@ export function askDocker({ clock, findDocker, timeout }: DockerPorts) {
     for (const { id, state } of await engine.list(timeout())) {
       if (state !== 'running' && state !== 'restarting') continue;
       const known = running.get(id);
-      const name = known?.name ?? lastingName((await engine.inspect(id, timeout()))?.name ?? '');
-      // By then, the journal has shown whether it has the same lines.
-      const dueAt = clock.monotonic() + roundMs;
+      const { name: written = '', logsToJournal } = (known ? null : await engine.inspect(id, timeout())) ?? {};
+      const name = lastingName(written);
+      // By then, the journal has shown whether it has the same lines, as with some plugins.
+      const dueAt = logsToJournal ? Number.POSITIVE_INFINITY : clock.monotonic() + roundMs;
       next.set(id, known ?? { name, readUntilMs: listedMs, count: 0, dueAt });
     }
     return next;
@@ -75,7 +76,6 @@ export function askDocker({ clock, findDocker, timeout }: DockerPorts) {
 
   return {
     problems: (): readonly string[] => problems,
-    names: (): string[] => Array.from(running.values(), ({ name }) => name),
     nameOf: (id: string): string | undefined => running.get(id)?.name,
     /** Resolves to true if a container is new. The agent itself tells if Docker does not answer. */
     async list(): Promise<boolean> {

@@ -20,6 +20,8 @@ export interface Report {
   readonly failures: unknown;
   /** The time of each unit's last reload. */
   readonly reloads?: Readonly<Record<string, Millis>>;
+  /** The time at which each unit's last failure was read. */
+  readonly crashes?: Readonly<Record<string, Millis>>;
   readonly files: number;
   readonly linesRead: number;
   readonly linesSkipped: number;
@@ -53,7 +55,7 @@ const OF_ROTATION = /[._-]?20\d\d[._-]?[01]\d[._-]?[0-3]\d(?:[T._-]?\d+)*|(?<=lo
 
 export function countLogs(ports: CountPorts): { stop(): void } {
   const { clock, run, hasContainers, requests, failures } = ports;
-  const find = createFileFinder(ports.root);
+  const find = createFileFinder(ports.root, ports.ownUid);
   const files = followFiles(clock);
   const journal = ports.follow && followJournal(clock, ports.follow);
   const docker = askDocker(ports);
@@ -70,7 +72,7 @@ export function countLogs(ports: CountPorts): { stop(): void } {
 
   function search(hasNewContainer: boolean): void {
     const at = clock.monotonic();
-    const found = find(at, hasNewContainer, docker.names());
+    const found = find(at, hasNewContainer);
     const named = found.files.flatMap((file) => {
       const { containerId: id, format, path } = file;
       const container = docker.nameOf(id) ?? found.podmanNames.get(id) ?? '';
@@ -116,6 +118,7 @@ export function countLogs(ports: CountPorts): { stop(): void } {
       requests: requests.counts(readMs),
       failures: failures.counts(readMs),
       reloads: lines.reloads,
+      crashes: Object.fromEntries(lines.crashes),
       files: files.count(),
       linesRead: read,
       linesSkipped: skipped,

@@ -4,7 +4,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { describeFileError } from '../../../../core/base/errors.ts';
 import type { Millis } from '../../../../core/base/ids.ts';
 import { logCounts } from '../../../../core/base/limits/log-counts.ts';
-import { lastingName } from '../../../../core/host/containers/container.ts';
+import { claimedName, suffixOf } from '../../../../core/host/containers/claimed-name.ts';
 import { parseOwnerCgroup } from '../../../../core/host/programs/process-files.ts';
 import { namesIn, readText, targetOf } from '../host/files.ts';
 import { descriptorAt, isSystemUser, userOf, type Writing } from './own-log.ts';
@@ -26,7 +26,7 @@ export interface FoundFile {
   readonly ownerUid?: number;
 }
 
-/** A container, as its monitor of Podman names it. `suffix` is `@UID` if a user runs it, and '' if the system does. */
+/** A container, as its monitor of Podman names it. `suffix` is that of `suffixOf`, and `name` ends with it. */
 type Monitored = Readonly<Record<'id' | 'name' | 'suffix', string>>;
 
 interface Writer {
@@ -62,16 +62,14 @@ const keyOf = ({ unit, containerId, path }: FoundFile): string => `${unit} ${con
 function monitoredBy(place: string, suffix: string): Monitored {
   const words = readText(`${place}/cmdline`).split('\0');
   const after = (flag: string): string => words[words.indexOf(flag) + 1] ?? '';
-  return { id: after('-c'), name: lastingName(after('-n')), suffix };
+  return { id: after('-c'), name: claimedName(after('-n'), suffix), suffix };
 }
 
-/** Returns the names by id. A user can choose both, so the system's containers keep theirs. Files inside a container have the bare id. */
-function namesOf(all: readonly Monitored[], ofDocker: readonly string[]): Map<string, string> {
-  const ofSystem = all.filter(({ suffix }) => suffix === '');
-  const taken = new Set([...ofDocker, ...ofSystem.map(({ name }) => name)]);
+/** Returns the names by id. A user can choose both, so root's containers keep theirs. Files inside a container may have the bare id. */
+function namesOf(all: readonly Monitored[]): Map<string, string> {
   const names = new Map<string, string>();
-  for (const { id, name, suffix } of [...all, ...ofSystem])
-    for (const key of [id, id + suffix]) names.set(key, taken.has(name) ? name + suffix : name);
+  for (const { id, name, suffix } of [...all, ...all.filter((one) => one.suffix === '')])
+    for (const key of [id, id + suffix]) names.set(key, name);
   return names;
 }
 
@@ -95,8 +93,8 @@ function usualFiles(root: string, problems: string[]): FoundFile[] {
   });
 }
 
-/** @param root the directory with /proc. */
-export function createFileFinder(root: string) {
+/** @param root the directory with /proc. @param ownUid besides root, the user whose names of containers are believed. */
+export function createFileFinder(root: string, ownUid = 0) {
   const writers = new Map<string, Writer>();
   const ownerOf = (place: string) => parseOwnerCgroup(readText(`${place}/cgroup`));
   const ownContainer = ownerOf(`${root}/proc/self`)?.container;
@@ -110,11 +108,13 @@ export function createFileFinder(root: string) {
     const owner = ownerOf(place);
     const idOf = (container: typeof ownContainer) => container?.id || container?.name || '';
     const containerId = idOf(owner?.container) === idOf(ownContainer) ? '' : idOf(owner?.container);
+    // A user can give any name to the control groups below the own manager.
+    const ofGroup = suffixOf(Number(/\/user@(\d+)\.service\//.exec(owner?.path ?? '')?.[1] ?? 0), ownUid);
     const unit = owner?.unit.endsWith('.service') ? owner.unit : '';
     // Containers have users of their own. Their files must pass own-log.ts all the same.
     const program = isSystemUser(user) || (containerId !== '' && WEB_SERVERS.has(name)) ? name : '';
     // Anybody can call a process conmon. That shows how to read its files, and the owners decide whose lines they are.
-    const suffix = isSystemUser(user) ? '' : `@${user.uid}`;
+    const suffix = suffixOf(user.uid, ownUid);
     const monitored = name === 'conmon' ? monitoredBy(place, suffix) : null;
     const isServer = WEB_SERVERS.has(program) && writers.get(parent)?.program !== program;
     const isLogger = isServer || monitored !== null || program === 'dockerd' || SYSLOG.test(program);
@@ -137,7 +137,7 @@ export function createFileFinder(root: string) {
         format,
         isAccessLog: isAccessLog(path, isServer && descriptor !== '2'),
         unit,
-        containerId: claimedId === undefined ? containerId : claimedId + suffix,
+        containerId: claimedId === undefined ? containerId && containerId + ofGroup : claimedId + suffix,
         ...(ofEngine && suffix !== '' && { ownerUid: user.uid }),
       };
       if (known.has(keyOf(file))) return [];
@@ -155,7 +155,7 @@ export function createFileFinder(root: string) {
   }
 
   /** @param hasNewContainer Docker has opened another file. */
-  return function find(now: Millis, hasNewContainer: boolean, dockerNames: readonly string[]) {
+  return function find(now: Millis, hasNewContainer: boolean) {
     const pids = namesIn(`${root}/proc`).filter((name) => Number(name) > 0);
     const alive = new Set(pids.sort((a, b) => Number(a) - Number(b)));
     for (const pid of writers.keys()) if (!alive.has(pid)) writers.delete(pid);
@@ -178,6 +178,6 @@ export function createFileFinder(root: string) {
       if (isHidden && !usual.some(({ path }) => path.includes(program)))
         problems.push(`this user may not see which logs ${program} has open`);
     const monitored = [...writers.values()].flatMap((writer) => writer.monitored ?? []);
-    return { files: [...found.values(), ...usual], podmanNames: namesOf(monitored, dockerNames), problems };
+    return { files: [...found.values(), ...usual], podmanNames: namesOf(monitored), problems };
   };
 }

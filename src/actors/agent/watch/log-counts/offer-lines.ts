@@ -2,12 +2,15 @@
 //
 // Invariant: the requests that a server sends to syslog are counted in one place. That is the journal if it has them, or else one file.
 import { cached } from '../../../../core/base/cached.ts';
+import { containerOfEntry } from '../../../../core/host/containers/claimed-name.ts';
 import { lastingName } from '../../../../core/host/containers/container.ts';
 import type { Millis } from '../../../../core/base/ids.ts';
 import { logCounts } from '../../../../core/base/limits/log-counts.ts';
+import { systemd } from '../../../../core/base/limits/systemd.ts';
 import type { LineCounter, LogSource } from '../../../../core/host/log-counts.ts';
 import { lastingUnit } from '../../../../core/host/programs/units.ts';
 import type { Clock } from '../../../../streams/time/clock.ts';
+import { FAILED_MESSAGE } from '../units/crashes.ts';
 import { WEB_SERVERS } from './find-files.ts';
 import type { FileBatch } from './follow-files.ts';
 import type { Entry } from './follow-journal.ts';
@@ -15,6 +18,8 @@ import type { Entry } from './follow-journal.ts';
 export interface OfferPorts {
   readonly clock: Clock;
   readonly hostname: string;
+  /** Besides root, the user whose names of containers are believed. */
+  readonly ownUid?: number | undefined;
   readonly requests: LineCounter<unknown>;
   readonly failures: LineCounter<unknown>;
 }
@@ -48,7 +53,7 @@ const UNWRAP = {
   podman: (line: string) => line.replace(/^\S+ std(?:out|err) [FP] /, ''),
 };
 
-export function offerLines({ clock, hostname, requests, failures }: OfferPorts) {
+export function offerLines({ clock, hostname, ownUid, requests, failures }: OfferPorts) {
   const sources = new Map<string, LogSource>();
   /** By server: where its requests were last counted. */
   const places = new Map<string, { readonly place: string; readonly at: Millis }>();
@@ -56,6 +61,8 @@ export function offerLines({ clock, hostname, requests, failures }: OfferPorts) 
   const ownNames = [hostname.toLowerCase().split('.')[0], 'localhost', '127', '::1'];
   const tally = { read: 0, skipped: 0, sampled: '', sampledAt: Number.NEGATIVE_INFINITY };
   const reloads: Record<string, Millis> = {};
+  /** The time of each unit's last failure, oldest first. */
+  const crashes = new Map<string, Millis>();
   let fraction = 0;
   let readMs = clock.now();
 
@@ -93,9 +100,21 @@ export function offerLines({ clock, hostname, requests, failures }: OfferPorts) 
     if (weight > 1) Object.assign(tally, { sampled: name, sampledAt: clock.monotonic() });
   }
 
+  /** Neither a reload nor a crash with a quick restart leaves another trace. */
+  function noteOfSystemd({ UNIT: unit = '', JOB_TYPE, JOB_RESULT, MESSAGE_ID }: Entry): void {
+    if (!unit.endsWith('.service')) return;
+    if (JOB_TYPE === 'reload' && JOB_RESULT === 'done') reloads[lastingUnit(unit)] = readMs;
+    if (MESSAGE_ID !== FAILED_MESSAGE) return;
+    crashes.delete(unit);
+    crashes.set(unit, readMs);
+    for (const [old, atMs] of crashes)
+      if (crashes.size > systemd.unitsMax || readMs - atMs > systemd.loopWithinMs) crashes.delete(old);
+  }
+
   return {
     tally,
     reloads,
+    crashes,
     sourceOf,
     /** Returns the time that the lines of this round get. */
     beginRound: (): Millis => (readMs = clock.now()),
@@ -116,11 +135,10 @@ export function offerLines({ clock, hostname, requests, failures }: OfferPorts) 
       const here = { place: JOURNAL, at: clock.monotonic() };
       noteSample(JOURNAL, weight);
       for (const fields of entries) {
-        const container = fields['CONTAINER_NAME'] ?? '';
+        const container = containerOfEntry(fields['CONTAINER_NAME'] ?? '', fields['_UID'] ?? '', ownUid);
         const unit = fields['_SYSTEMD_UNIT'] ?? '';
-        // Only systemd itself logs from this scope. A reload leaves no other trace.
-        const isReload = unit === 'init.scope' && fields['JOB_TYPE'] === 'reload' && fields['JOB_RESULT'] === 'done';
-        if (isReload && fields['UNIT']?.endsWith('.service')) reloads[lastingUnit(fields['UNIT'])] = readMs;
+        // Only systemd itself logs from this scope.
+        if (unit === 'init.scope') noteOfSystemd(fields);
         if (container === '' ? !unit.endsWith('.service') : !hasContainers) continue;
         if (container === '' && ENGINE_CLIENTS.includes(fields['_COMM'])) continue;
         const source = sourceOf(unit, container, '');

@@ -1,6 +1,7 @@
 // Decides whether a file is really the log of the process that has led to it. This service can read any file, so a user's process must not be
 // able to lead it to a private one.
 import { constants, type Stats } from 'node:fs';
+import { NOBODY } from '../../../../core/host/containers/claimed-name.ts';
 import { readText } from '../host/files.ts';
 
 export interface User {
@@ -22,7 +23,6 @@ export interface Writing extends Descriptor {
 const FIRST_PERSON = 1_000;
 /** The range of systemd's DynamicUser. */
 const DYNAMIC = { first: 61_184, last: 65_519 };
-const NOBODY = 65_534;
 const READ = 4;
 const WRITE = 2;
 

@@ -7,8 +7,10 @@ import { OTHER_SITES, type RequestCounts } from '../../../../core/host/sites/slo
 import type { Totals } from '../../../../core/host/log-counts.ts';
 import type { HostService } from '../../../../core/data/model/host-service.ts';
 import type { Clock } from '../../../../streams/time/clock.ts';
+import { sleep } from '../../../../streams/time/sleep.ts';
 import { createProblemLog } from '../../../../streams/problem-log.ts';
 import { NO_LABELS } from '../../sample-builder.ts';
+import type { FindCrashes } from '../units/crashes.ts';
 import type { Watcher } from '../watcher.ts';
 import type { Report } from './count-logs.ts';
 
@@ -30,6 +32,9 @@ interface CountsWatcher extends Watcher {
 
 /** A process that crashes soon after each start writes a few reports, too. */
 const STEADY_ROUNDS = 5;
+/** The time that a line may take from systemd to `vedette count-logs`. */
+const JOURNAL_LAG_MS: Millis = 500;
+const CRASH_LOOKS = 8;
 
 export const sampledText = (log: string): string => `${log} has too many lines, so a sample is counted`;
 
@@ -52,6 +57,19 @@ export function parseReport(text: string): Report | null {
     return null;
   }
 }
+
+/** For an agent that may not read the journal. The next round has the lines up to now, so it waits for that. */
+export const crashesInReports =
+  ({ clock, readReport }: Pick<Ports, 'readReport'> & { readonly clock: Clock }): FindCrashes =>
+  async (withinMs) => {
+    const askedMs = clock.now();
+    let report = parseReport(readReport());
+    for (let looks = 0; looks < CRASH_LOOKS && report !== null && report.readMs < askedMs + JOURNAL_LAG_MS; looks++) {
+      await sleep(clock, logCounts.roundMs / 2);
+      report = parseReport(readReport());
+    }
+    return Object.entries(report?.crashes ?? {}).flatMap(([unit, atMs]) => (atMs >= askedMs - withinMs ? unit : []));
+  };
 
 export function watchCounts(ports: Ports): CountsWatcher {
   const sayProblem = createProblemLog('reading logs', ports);

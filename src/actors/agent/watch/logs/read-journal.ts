@@ -1,5 +1,5 @@
 // Reads the wanted lines of the journal, newest first, until it has enough.
-import { lastingName } from '../../../../core/host/containers/container.ts';
+import { type Container, lastingName } from '../../../../core/host/containers/container.ts';
 import { describeError } from '../../../../core/base/errors.ts';
 import { limits } from '../../../../core/base/limits.ts';
 import { KERNEL } from '../../../../core/host/log-lines/lines.ts';
@@ -17,7 +17,13 @@ import { sizeText } from '../../../../core/base/text/units.ts';
 import type { Reading } from './reading.ts';
 
 /** The output of `journalctl` for all boots. The program is stopped when the loop is left, or the signal is aborted. */
-export type StreamJournal = (args: readonly string[], signal: AbortSignal) => AsyncIterable<Uint8Array>;
+type StreamJournal = (args: readonly string[], signal: AbortSignal) => AsyncIterable<Uint8Array>;
+
+export interface JournalPorts {
+  readonly streamJournal: StreamJournal;
+  /** Besides root, the user whose names of containers are believed. */
+  readonly ownUid?: number | undefined;
+}
 
 /** With more names, `journalctl` is quicker without any. */
 const MATCHES_MAX = 200;
@@ -43,18 +49,20 @@ async function matchesOf(stream: StreamJournal, reading: Reading): Promise<strin
     return [...names];
   }
   const units = scope.units ?? [KERNEL, ...(await namesIn(UNIT_NAME_FIELDS))].filter(scope.hasUnit);
-  const containers =
-    scope.containers ?? (await namesIn([CONTAINER_FIELD])).filter((name) => scope.hasContainer(lastingName(name)));
+  // The name of a task of Swarm has an id at its end.
+  const known = scope.containers?.length === 0 ? [] : await namesIn([CONTAINER_FIELD]);
+  const containers = known.filter((name) => scope.mayHaveContainer(lastingName(name)));
   if (units.length + containers.length === 0) return null;
   return units.length + containers.length > MATCHES_MAX ? [] : sourceMatches(units, containers);
 }
 
-/** @param skipped the ids of the containers whose engine is asked for their lines. */
+/** @param containers the wanted ones that an engine has. Those that do not log to the journal are left to it. */
 export async function readJournal(
-  stream: StreamJournal,
+  { streamJournal: stream, ownUid }: JournalPorts,
   reading: Reading,
-  skipped: readonly string[],
+  containers: readonly Container[],
 ): Promise<Newest<FoundLine>> {
+  const skipped = containers.flatMap(({ id, logsToJournal }) => (logsToJournal ? [] : id));
   const { wanted, problems } = reading;
   const found: FoundLine[] = [];
   let bytes = 0;
@@ -62,7 +70,7 @@ export async function readJournal(
   /** Resolves to true if there are more lines than fit. */
   async function collect(args: readonly string[]): Promise<boolean> {
     for await (const json of linesOf(stream, args, reading)) {
-      const entry = parseEntry(json);
+      const entry = parseEntry(json, ownUid);
       if (json.length >= limits.logSearch.entryBytesMax && entry === null)
         problems.add(`the journal: an entry of more than ${sizeText(limits.logSearch.entryBytesMax)} is left out`);
       if (entry === null || (entry.containerId !== '' && skipped.some((id) => id.startsWith(entry.containerId))))
@@ -87,9 +95,8 @@ export async function readJournal(
   }
 
   const hasMore = await search().catch((error: unknown) => {
-    // Containers need no journal.
-    const isNeedless = wanted.scope.units?.length === 0 && WITHOUT_JOURNAL.test(describeError(error));
-    if (!isNeedless) problems.add(`the journal: ${describeError(error)}`);
+    const isNeeded = wanted.scope.units?.length !== 0 || skipped.length < containers.length;
+    if (isNeeded || !WITHOUT_JOURNAL.test(describeError(error))) problems.add(`the journal: ${describeError(error)}`);
     return false;
   });
   return { lines: found.reverse(), hasMore };

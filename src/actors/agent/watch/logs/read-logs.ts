@@ -14,14 +14,13 @@ import type { Clock } from '../../../../streams/time/clock.ts';
 import { withDeadline } from '../../../../streams/run-work.ts';
 import type { ContainerLog } from '../containers/engine.ts';
 import { readContainer } from './read-container.ts';
-import { readJournal, type StreamJournal } from './read-journal.ts';
+import { type JournalPorts, readJournal } from './read-journal.ts';
 import { beginReading, type Reading, type Wanted } from './reading.ts';
 
-export interface LogPorts {
+export interface LogPorts extends JournalPorts {
   readonly clock: Clock;
   /** The values of --logs. */
   readonly allowed: readonly string[];
-  readonly streamJournal: StreamJournal;
   /** Rejects if there is an engine that the agent cannot ask. Missing with --containers off. */
   readonly containerLogs?: (() => Promise<readonly ContainerLog[]>) | undefined;
 }
@@ -58,8 +57,9 @@ export async function readLogs(ports: LogPorts, wanted: Wanted, timeoutMs: Milli
     stop.abort(unavailable(`the search has stopped after ${durationText(searchMs)}`)),
   );
   const reading = beginReading(wanted, ports.clock, stop.signal);
-  const waiting = await findContainers(ports, reading);
-  const ids = waiting.map(({ container }) => container.id);
+  const logs = await findContainers(ports, reading);
+  const containers = logs.map(({ container }) => container);
+  const waiting = logs.filter(({ container }) => !container.logsToJournal);
   let found: Newest<FoundLine> = { lines: [], hasMore: false };
   function add(more: Newest<FoundLine>): void {
     if (more.lines.length > 0) found = mergeNewest([found, more], wanted);
@@ -68,7 +68,7 @@ export async function readLogs(ports: LogPorts, wanted: Wanted, timeoutMs: Milli
     for (let log = waiting.shift(); log !== undefined; log = waiting.shift()) add(await readContainer(log, reading));
   }
   await Promise.all([
-    readJournal(ports.streamJournal, reading, ids).then(add),
+    readJournal(ports, reading, containers).then(add),
     ...Array.from({ length: containersAtOnce }, readContainers),
   ]);
   timer.cancel();

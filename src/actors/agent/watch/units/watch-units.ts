@@ -18,18 +18,15 @@ import { KEPT_MS } from '../host/less-often.ts';
 import { type Figure, notableSeries } from '../notable-series.ts';
 import { labelSets, NO_LABELS } from '../../sample-builder.ts';
 import type { Watcher } from '../watcher.ts';
+import type { FindCrashes } from './crashes.ts';
 import { lastChangeOfRuns, runningServices, runOf } from './runs.ts';
 
 /** Resolves to the output; to null if the host has no systemd, or it does not answer. */
 export type Systemctl = (args: readonly string[]) => Promise<string | null>;
-/** Rejects if there is no answer within seconds. */
-export type Journalctl = (args: readonly string[]) => Promise<string>;
 
 const { lookMs, quickLookMs, quickLooks, busyLookMs, unitsMax } = limits.systemd;
 const LIST = ['list-units', '--state=failed,activating,deactivating', '--plain', '--full', '--no-legend', '--no-pager'];
 const SHOW = ['show', `--property=${PROPERTIES.join()}`, '--no-pager', '--'];
-/** The id of systemd's message "Failed with result". */
-const FAILURES = ['--output=json', '--output-fields=UNIT', '_PID=1', 'MESSAGE_ID=d9b373ed55a64feb8242e02dbe79a49c'];
 
 const named = labelSets('systemd.unit.name');
 const withReason = labelSets('reason', 'systemd.unit.name');
@@ -81,15 +78,8 @@ function followRuns(root: string): () => string[] {
   };
 }
 
-/** Returns the units that have failed within this time. systemd forgets the result of a run when it starts the next one. */
-async function failuresIn(journalctl: Journalctl, withinMs: Millis): Promise<string[]> {
-  const since = `--since=-${Math.ceil(withinMs / 1000)}s`;
-  const output = await journalctl([since, ...FAILURES]).catch(() => '');
-  return Array.from(output.matchAll(/"UNIT" *: *"([^"]+)"/g), ([, name = '']) => name.replaceAll('\\\\', '\\'));
-}
-
-/** @param journalctl is there with --journal. @param file keeps the problems, so that a restart of the agent ends no alert. */
-export function watchUnits(root: string, systemctl: Systemctl, journalctl?: Journalctl, file?: CounterFile): Watcher {
+/** @param file keeps the problems, so that a restart of the agent ends no alert. */
+export function watchUnits(root: string, systemctl: Systemctl, findCrashes?: FindCrashes, file?: CounterFile): Watcher {
   let table = new UnitTable();
   const isDue = paceLooks(root);
   const changedRuns = followRuns(root);
@@ -147,7 +137,7 @@ export function watchUnits(root: string, systemctl: Systemctl, journalctl?: Jour
     if (units === null) return;
     const isUnclear = units.some((unit) => changed.includes(unit.name) && unit.restarts > 0 && !unit.restartsOnFailure);
     const sinceMs = Math.min(KEPT_MS, now - answeredAt + quickLookMs);
-    table.observe(listed, units, now, journalctl && isUnclear ? await failuresIn(journalctl, sinceMs) : []);
+    table.observe(listed, units, now, findCrashes && isUnclear ? await findCrashes(sinceMs) : []);
     for (const { name, failure } of units) if (failure !== '') reasonOf.set(name, failure);
     report(now);
     restarts = table.restarts.filter(([, count]) => count > 0);
