@@ -3,7 +3,10 @@
 import { describeError, hasCode } from '../../core/base/errors.ts';
 import type { Disk, DiskFile } from '../base/stores/disk/disk.ts';
 import { setAside, unusableText } from '../base/stores/queue/queue-files.ts';
+import type { DiskWithTail } from '../base/stores/queue/queue-tails.ts';
 import { decodeFile, type StoredSchema } from './schema-changes.ts';
+
+export type SchemaDisk = Disk & Partial<Pick<DiskWithTail, 'isTailRefused'>>;
 
 export interface FoundSchemas {
   readonly schemas: readonly StoredSchema[];
@@ -45,11 +48,15 @@ export class SchemaTableFile {
   #appending: DiskFile | null = null;
   /** An earlier process may have left an append unsynced. */
   #isSynced = false;
-  readonly #ports: Parameters<typeof setAside>[0];
+  readonly #ports: Parameters<typeof setAside>[0] & { readonly disk: SchemaDisk };
 
-  constructor(disk: Disk, directory: string, warn: (message: string) => void) {
+  constructor(disk: SchemaDisk, directory: string, warn: (message: string) => void) {
     this.path = `${directory}/schemas`;
     this.#ports = { disk, directory, warn };
+  }
+
+  get mustBeRewritten(): boolean {
+    return this.isDamaged || this.#ports.disk.isTailRefused?.() === true;
   }
 
   read(): FoundSchemas {

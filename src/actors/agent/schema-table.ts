@@ -5,7 +5,7 @@
 //   1. A schema is kept while a row in the queue has it, or the last acknowledged row.
 //   2. A row is written to disk only after its schema. An append is synced in the background when the queue is, because most rows are
 //      acknowledged before that. So a loss of power may cost the newest rows, as it may in the queue. Until that sync, "on disk" may mean
-//      in a tail (queue-tails.ts). A nearly full disk may refuse that tail, and then a reboot costs the rows that need it.
+//      in a tail (queue-tails.ts). If a nearly full disk refuses that tail, the file is rewritten without the unused schemas.
 //   3. An id that a row in the queue has is never given to another schema.
 //   4. A damaged file is set aside, and so are the files of the queue with rows whose schemas are lost.
 //   5. A file that cannot be read, or has a newer format, stays as it is, and so does the queue. The file also stays while the queue is
@@ -16,11 +16,10 @@ import { limits } from '../../core/base/limits.ts';
 import { vedette } from '../../core/data/proto/proto.ts';
 import { isSameSchema } from '../../core/data/model/schema-change.ts';
 import { finish, joinBytes } from '../../core/base/work.ts';
-import type { Disk } from '../base/stores/disk/disk.ts';
 import type { SampleQueue } from '../base/stores/queue/queue.ts';
 import { decodeSchema, encodeAppended, encodeFile, encodeSchema } from './schema-changes.ts';
 import type { KnownSchema, StoredSchema } from './schema-changes.ts';
-import { SchemaTableFile } from './schema-file.ts';
+import { type SchemaDisk, SchemaTableFile } from './schema-file.ts';
 
 export interface SchemaTable {
   /** From now on, the table forgets the schemas that no row in this queue has. */
@@ -54,7 +53,7 @@ export function decodeRow(record: Uint8Array): vedette.v1.QueuedRow {
   }
 }
 
-export function openSchemaTable(disk: Disk, directory: string, warn: (message: string) => void): SchemaTable {
+export function openSchemaTable(disk: SchemaDisk, directory: string, warn: (message: string) => void): SchemaTable {
   const file = new SchemaTableFile(disk, directory, warn);
   const { path } = file;
   /** In the order of the file. The first one is whole. */
@@ -131,7 +130,7 @@ export function openSchemaTable(disk: Disk, directory: string, warn: (message: s
   function trySave(): void {
     if (isUnusable || queue?.isFrozen === true) return;
     try {
-      if (file.size === null || file.size > 2 * keptBytes + limits.agent.unusedSchemaBytesMax) rewrite();
+      if (file.mustBeRewritten || file.size === null || file.size > 2 * keptBytes + limits.agent.unusedSchemaBytesMax) rewrite();
       else append(file.size);
       savedBelow = nextId;
       if (saveFailed) warn(`${path} can be saved again`);
@@ -179,7 +178,7 @@ export function openSchemaTable(disk: Disk, directory: string, warn: (message: s
       }
       noteRow(written.id, queue?.nextSequence ?? 0);
       // Saving comes first, because forgetting may turn the new schema from a small change into a whole one.
-      if (savedBelow <= written.id || file.isDamaged) trySave();
+      if (savedBelow <= written.id || file.mustBeRewritten) trySave();
       forgetUnused();
       return written.id;
     },

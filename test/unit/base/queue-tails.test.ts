@@ -22,6 +22,8 @@ function createHost(hasTails = true) {
   const memory = createMemoryDisk(clock);
   const full = new Set<string>();
   const changes: string[] = [];
+  /** A nearly full disk refuses the larger writes. */
+  const room = { bytes: Number.POSITIVE_INFINITY };
   const disk: Disk = {
     ...memory,
     open(path, mode) {
@@ -31,8 +33,9 @@ function createHost(hasTails = true) {
         ...file,
         writeSync(bytes, position) {
           changes.push(place);
-          file.writeSync(full.has(place) ? bytes.subarray(0, 7) : bytes, position);
-          if (full.has(place)) throw Object.assign(new Error('no space left on device'), { code: 'ENOSPC' });
+          const isRefused = full.has(place) || (place === 'disk' && bytes.length > room.bytes);
+          file.writeSync(isRefused ? bytes.subarray(0, 7) : bytes, position);
+          if (isRefused) throw Object.assign(new Error('no space left on device'), { code: 'ENOSPC' });
         },
         truncateSync(length) {
           changes.push(place);
@@ -66,9 +69,10 @@ function createHost(hasTails = true) {
   /** Starts an agent on a busy host: each row has a series of its own, and so a new schema. */
   function startBusy(usesTails = hasTails) {
     if (usesTails) dropStaleTails(disk, '/data/schemas', '/run', '/run');
-    const agent = start(usesTails ? withTails(disk, '/run') : disk);
+    const schemaDisk = withTailOf(disk, '/data/schemas', '/run');
+    const agent = start(usesTails ? withTails(disk, '/run', schemaDisk.moveTail) : disk);
     memory.makeDirectory('/data');
-    const schemas = openSchemaTable(usesTails ? withTailOf(disk, '/data/schemas', '/run') : disk, '/data', () => {});
+    const schemas = openSchemaTable(usesTails ? schemaDisk : disk, '/data', () => {});
     schemas.follow(agent.queue);
     function add(...metrics: string[]): void {
       for (const metric of metrics) {
@@ -90,7 +94,7 @@ function createHost(hasTails = true) {
     memory.crash();
     reboot();
   }
-  return { clock, memory, disk, full, changes, start, startCalm, startBusy, reboot, losePower };
+  return { clock, memory, disk, full, room, changes, start, startCalm, startBusy, reboot, losePower };
 }
 
 test('while the brokers keep up, nothing on the disk changes, also after an outage', () => {
@@ -241,6 +245,32 @@ test('schemas that a full disk has refused follow when it has room, although no 
   host.losePower();
   assert.equal(host.startBusy().unsent(), ['a', 'a']);
 });
+
+/** Returns what the next agent finds, after an outage on a disk that takes only small writes, and a reboot. */
+function afterOutage(roomBytes: number, last: string) {
+  const host = createHost();
+  const agent = host.startBusy();
+  for (const metric of [...Array.from({ length: 60 }, (_, at) => `program.${at}`), last]) {
+    agent.add(metric);
+    agent.ackAll();
+  }
+  host.room.bytes = roomBytes;
+  for (let second = 0; second < 20; second++) {
+    agent.add(last);
+    host.clock.advance(1_000);
+  }
+  assert.equal(agent.unsent(), Array(20).fill(last));
+  agent.stop();
+  host.reboot();
+  host.room.bytes = Number.POSITIVE_INFINITY;
+  return host.startBusy().unsent();
+}
+
+test('a disk that has no room for all schemas in the tail gets those that its rows need', () =>
+  assert.equal(afterOutage(500, 'cpu'), Array(20).fill('cpu')));
+
+test('a disk that has no room for a schema gets no row that needs it', () =>
+  assert.equal(afterOutage(500, 'x'.repeat(600)), []));
 
 test('a row in a tail never gets the schema to which an agent without a runtime directory has given its id', () => {
   const host = createHost();

@@ -33,9 +33,9 @@ export function openQueues(disk: Disk, directory: string, { clock, warn }: Pick<
   makeDataDirectory(disk, directory);
   const runtimeDirectory = lockRuntimeDirectory(disk, warn);
   const waitingDisk = () => createWaitingDisk({ disk, clock, warn, failed: fail, waitsFor: isSystemError });
-  const queueIn = (path: string, warnOf = warn, on = waitingDisk()) =>
+  const queueIn = (path: string, warnOf = warn, on = waitingDisk(), beforeDisk?: () => void) =>
     openQueue({
-      disk: runtimeDirectory ? withTails(on, `${runtimeDirectory}/${basename(path)}`) : on,
+      disk: runtimeDirectory ? withTails(on, `${runtimeDirectory}/${basename(path)}`, beforeDisk) : on,
       directory: path,
       clock,
       crc32c,
@@ -46,9 +46,9 @@ export function openQueues(disk: Disk, directory: string, { clock, warn }: Pick<
   if (runtimeDirectory) dropStaleTails(disk, schemas, runtimeDirectory, `${runtimeDirectory}/queue`);
   // The lock of this queue also covers the schemas and the counters.
   const ownDisk = waitingDisk();
-  const queue = queueIn(`${directory}/queue`, warn, ownDisk);
-  const schemaDisk = runtimeDirectory ? withTailOf(ownDisk, schemas, runtimeDirectory) : ownDisk;
-  return { queueIn, schemaDisk, queue, runtimeDirectory, mayWrite: () => !ownDisk.isWaiting() };
+  const withTail = runtimeDirectory ? withTailOf(ownDisk, schemas, runtimeDirectory) : null;
+  const queue = queueIn(`${directory}/queue`, warn, ownDisk, withTail?.moveTail);
+  return { queueIn, schemaDisk: withTail ?? ownDisk, queue, runtimeDirectory, mayWrite: () => !ownDisk.isWaiting() };
 }
 
 /** A wrong --data ends the agent. A disk that is full or read-only does not. */

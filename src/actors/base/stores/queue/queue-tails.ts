@@ -11,6 +11,7 @@
 //   2. The name of the file stays on the disk. After a reboot, a lost tail looks like writes that a loss of power has undone.
 //   3. A tail has all records of its file, and the disk has at most their beginning. Any other tail is a leftover, and is ignored.
 //   4. A tail is removed only after the disk has taken it. If the disk refuses, the tail can still be read, but does not grow.
+//   5. A row reaches the disk only after the tail of the schemas. So a reboot leaves no row without its schema.
 import { basename } from 'node:path';
 import { type Disk, type DiskFile, succeeds } from '../disk/disk.ts';
 import { isSegmentName } from './queue-files.ts';
@@ -19,7 +20,18 @@ const contentsOf = (file: DiskFile): Uint8Array => file.readSync(0, file.size())
 
 const removeIfAny = (disk: Disk, path: string): void => void (disk.exists(path) && succeeds(() => disk.remove(path)));
 
-function withTail(disk: Disk, file: DiskFile, tailPath: string, usesTailAtOnce = false): DiskFile {
+interface TailedFile extends DiskFile {
+  /** @throws if the disk refuses. */
+  moveToDisk(): void;
+}
+
+interface TailOptions {
+  readonly isOfSchemas?: boolean;
+  /** Called before each write to the disk, which it refuses by throwing. */
+  readonly beforeDisk?: (() => void) | undefined;
+}
+
+function withTail(disk: Disk, file: DiskFile, tailPath: string, options: TailOptions = {}): TailedFile {
   let tail: DiskFile | null = null;
   let usesTail = false;
 
@@ -36,11 +48,22 @@ function withTail(disk: Disk, file: DiskFile, tailPath: string, usesTailAtOnce =
     removeIfAny(disk, tailPath);
   }
 
+  function writeToDisk(bytes: Uint8Array, position: number): void {
+    options.beforeDisk?.();
+    file.writeSync(bytes, position);
+  }
+
   function moveToDisk(): void {
     usesTail = false;
     if (tail === null) return;
     const from = file.size();
-    if (tail.size() > from) file.writeSync(tail.readSync(from, tail.size() - from), from);
+    try {
+      if (tail.size() > from) writeToDisk(tail.readSync(from, tail.size() - from), from);
+    } catch (error) {
+      // No row on the disk needs a part of the schemas' tail, and a shorter file of schemas needs its room.
+      if (options.isOfSchemas) succeeds(() => file.truncateSync(from));
+      throw error;
+    }
     removeTail();
   }
 
@@ -49,15 +72,16 @@ function withTail(disk: Disk, file: DiskFile, tailPath: string, usesTailAtOnce =
     if (Buffer.compare(tail.readSync(0, file.size()), contentsOf(file)) === 0) succeeds(moveToDisk);
     else removeTail();
   }
-  usesTail = usesTailAtOnce && tail === null;
+  usesTail = options.isOfSchemas === true && tail === null;
   return {
     ...file,
+    moveToDisk,
     size: () => (tail ?? file).size(),
     readSync: (position, length) => (tail ?? file).readSync(position, length),
     writeSync(bytes, position) {
       if (usesTail && succeeds(() => openTail().writeSync(bytes, position))) return;
       moveToDisk();
-      file.writeSync(bytes, position);
+      writeToDisk(bytes, position);
     },
     truncateSync(length) {
       if (length > 0) moveToDisk();
@@ -83,8 +107,8 @@ function withTail(disk: Disk, file: DiskFile, tailPath: string, usesTailAtOnce =
   };
 }
 
-/** Returns a disk for one queue. @param directory the place of its tails. */
-export function withTails(disk: Disk, directory: string): Disk {
+/** Returns a disk for one queue. @param directory the place of its tails. @param beforeDisk is `moveTail` of its schemas. */
+export function withTails(disk: Disk, directory: string, beforeDisk?: () => void): Disk {
   const tailOf = (path: string): string => `${directory}/${basename(path)}`;
   return {
     ...disk,
@@ -92,7 +116,7 @@ export function withTails(disk: Disk, directory: string): Disk {
       if (!isSegmentName(basename(path))) return disk.open(path, mode);
       succeeds(() => disk.makeDirectory(directory));
       if (mode === 'create') removeIfAny(disk, tailOf(path));
-      return withTail(disk, disk.open(path, mode), tailOf(path));
+      return withTail(disk, disk.open(path, mode), tailOf(path), { beforeDisk });
     },
     remove(path) {
       removeIfAny(disk, tailOf(path));
@@ -101,21 +125,55 @@ export function withTails(disk: Disk, directory: string): Disk {
   };
 }
 
+export interface DiskWithTail extends Disk {
+  /** Moves the tail to the disk. @throws if the disk refuses. */
+  readonly moveTail: () => void;
+  /** True from such a refusal until the tail is gone. A new file with only what is needed may still fit. */
+  isTailRefused(): boolean;
+}
+
 /** Returns a disk on which appends to one file go to its tail. */
-export function withTailOf(disk: Disk, filePath: string, directory: string): Disk {
+export function withTailOf(disk: Disk, filePath: string, directory: string): DiskWithTail {
   const tailPath = `${directory}/${basename(filePath)}`;
+  let opened: TailedFile | null = null;
+  let isRefused = false;
+
+  function moveTail(): void {
+    isRefused = disk.exists(tailPath);
+    if (!isRefused) return;
+    const file = opened ?? withTail(disk, disk.open(filePath, 'readWrite'), tailPath, { isOfSchemas: true });
+    try {
+      file.moveToDisk();
+      isRefused = false;
+    } finally {
+      if (file !== opened) file.close();
+    }
+  }
+
   return {
     ...disk,
+    moveTail,
+    isTailRefused: () => isRefused,
     open(path, mode) {
       if (path !== filePath) return disk.open(path, mode);
       // A start only reads the file, but must move its tail to the disk.
-      if (mode === 'read' && disk.exists(tailPath))
-        succeeds(() => withTail(disk, disk.open(path, 'readWrite'), tailPath).close());
-      return withTail(disk, disk.open(path, mode), tailPath, true);
+      if (mode === 'read') succeeds(moveTail);
+      const file = withTail(disk, disk.open(path, mode), tailPath, { isOfSchemas: true });
+      opened = file;
+      return {
+        ...file,
+        close() {
+          if (opened === file) opened = null;
+          file.close();
+        },
+      };
     },
     rename(from, to) {
       disk.rename(from, to);
-      if (to === filePath) removeIfAny(disk, tailPath);
+      if (to !== filePath) return;
+      removeIfAny(disk, tailPath);
+      opened = null;
+      isRefused = false;
     },
   };
 }
