@@ -37,6 +37,8 @@ export interface HostReadings {
   readonly interfaces: Interfaces;
   readonly temperatures: readonly Temperature[];
   readonly containers: readonly ContainerUsage[];
+  /** True if the agent also scrapes them from cAdvisor (watch/node-metrics/find-cadvisor.ts). */
+  readonly hasCadvisor?: boolean | undefined;
 }
 
 const mode = labelSets('cpu.mode');
@@ -81,7 +83,7 @@ export function addReadings(builder: SampleBuilder, readings: Added, before: Cpu
   addCores(builder, readings.stat, before);
   for (const { name, cpus, memoryBytes, shares } of readings.containers) {
     builder.add('container.cpu.usage', container(name), cpus);
-    builder.add('container.memory.usage', container(name), memoryBytes);
+    builder.add(readings.hasCadvisor ? 'container.memory.in_use' : 'container.memory.usage', container(name), memoryBytes);
     if (shares === undefined) continue;
     if (shares.memory >= 0) builder.add('container.memory.utilization', container(name), shares.memory);
     if (shares.pids >= 0) builder.add('container.pids.utilization', container(name), shares.pids);

@@ -52,6 +52,7 @@ export interface ProcCollectorPorts extends HealthPorts {
   readonly hasPrograms?: boolean;
   /** True while a node_exporter reports that part instead. */
   readonly hasExporter?: HasExporter | undefined;
+  readonly hasCadvisor?: () => boolean;
   /** The directory with /proc and /sys. Usually ''; different in a container that mounts those of the host. */
   readonly root?: string;
   /** True if all of the host's / is mounted at `root`. */
@@ -173,6 +174,7 @@ export function createProcCollector(ports: ProcCollectorPorts): Collector {
         interfaces: readInterfaces(now),
         temperatures: readTemperatures(now),
         containers: containers.usage(now),
+        hasCadvisor: ports.hasCadvisor?.(),
       };
       addReadings(builder, ports.hasExporter ? withoutExported(readings, ports.hasExporter) : readings, cpuBefore);
       cpuBefore = stat ?? cpuBefore;

@@ -4,6 +4,7 @@ import { resolve } from 'node:path';
 import { announceChanges } from '../../../actors/agent/watch/changes/announce-changes.ts';
 import { hostFacts } from '../../../actors/agent/watch/host/system.ts';
 import { type CounterFile, counterFileAt } from '../../../actors/agent/watch/host/counter-file.ts';
+import { findCadvisor } from '../../../actors/agent/watch/node-metrics/find-cadvisor.ts';
 import { createProcCollector, type ProcCollectorPorts } from '../../../actors/agent/proc-collector.ts';
 import { openSchemaTable } from '../../../actors/agent/schema-table.ts';
 import { createAgent } from '../../../actors/agent/agent.ts';
@@ -95,7 +96,8 @@ async function runAgent(values: Values): Promise<number> {
     const { isChangeUnheard } = announcer;
     const servers = services.start({ ...ports, hostId, intervalMs: scrapeMs, isChangeUnheard, ...naming });
     const found = servers && withContainers(servers, containers, { clock, root: host.root, values });
-    const { nodeMetrics, server, hasExporter } = node?.start({ hostId, clock, warn, ...host, ...naming }) ?? {};
+    const { server, hasExporter, ...ofNode } = node?.start({ hostId, clock, warn, ...host, ...naming }) ?? {};
+    const { nodeMetrics, hasCadvisor } = findCadvisor({ ...ofNode, hostId, clock, file: fileOf('cadvisor') });
     const watchers = [containers, server, logs?.counter, counts?.watchers].flatMap<Watcher>((one) => one ?? []);
     const failingThings = () => watchers.flatMap((one) => one.failingThings?.() ?? []);
     const collector = createCollector(directory, {
@@ -109,6 +111,7 @@ async function runAgent(values: Values): Promise<number> {
       findCrashes: counts?.findCrashes ?? crashesInJournal(createQuickJournalctl()),
       hasPrograms,
       hasExporter,
+      hasCadvisor,
       unitsFile: fileOf('unit-problems'),
       listenersFile: fileOf('listeners'),
       noteBackend: counts?.noteBackend,

@@ -222,6 +222,8 @@ export const hostMetrics = {
   'container.cpu.usage': gauge('{cpu}', 3),
   /** A container's memory without the files that can be dropped from it, as `docker stats` shows it. Label: `container.name`. */
   'container.memory.usage': gauge('By', 0),
+  /** Replaces `container.memory.usage` while the agent scrapes cAdvisor's series of that name from its own host. Label: `container.name`. */
+  'container.memory.in_use': gauge('By', 0),
   /** The used share of a container's memory limit, without the cache of files. Only with a limit, and not in a pod. Label: `container.name`. */
   'container.memory.utilization': gauge('1', 3),
   /** The used share of its limit on processes and threads; 1 if the kernel has just refused one. Only with a limit, and not in a pod. Label: `container.name`. */

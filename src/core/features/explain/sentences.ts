@@ -53,6 +53,7 @@ const USES: ReadonlyMap<string, readonly [resource: 'cpu' | 'memory', ...labels:
   [PROGRAM_MEMORY, ['memory', PROGRAM_NAME]],
   ['container.cpu.usage', ['cpu', CONTAINER_NAME]],
   ['container.memory.usage', ['memory', CONTAINER_NAME]],
+  ['container.memory.in_use', ['memory', CONTAINER_NAME]],
   ['container_cpu_usage_seconds_total', ['cpu', 'container', 'name']],
   ['container_memory_working_set_bytes', ['memory', 'container', 'name']],
   ['process_cpu_seconds_total', ['cpu', 'job']],

@@ -55,7 +55,7 @@ export function containersIn(table: Table): Container[] {
   const restarts = current('container.restarts');
   const exitCodes = current('container.exit_code');
   const cpus = recent('container.cpu.usage');
-  const memory = recent('container.memory.usage');
+  const memory = new Map([...recent('container.memory.usage'), ...recent('container.memory.in_use')]);
   // A row of the past is an average.
   const whole = (column: Column | undefined) => (column === undefined ? null : Math.round(column.values[row] ?? 0));
   const rankOf = ({ tone, cpu }: Container) =>

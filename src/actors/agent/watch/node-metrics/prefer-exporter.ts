@@ -6,6 +6,7 @@ import { AGENT_INFO, BOOT_SLACK_SECONDS } from '../../../../core/data/host-figur
 import { holdsData } from '../../../../core/data/host-figures/devices.ts';
 import { parseStat } from '../../../../core/data/linux/linux-proc.ts';
 import { readText } from '../host/files.ts';
+import { keeps } from '../scrape/keeps.ts';
 import type { ScrapedTarget } from '../scrape/running-target.ts';
 import type { NodeMetrics } from '../scrape/scraper.ts';
 
@@ -21,9 +22,6 @@ const LINE_MAX = 2_000;
 /** An exporter in a container may see no disk. */
 const showsDisk = (text: string): boolean =>
   [...text.matchAll(MOUNT)].some(([, type = '', mountpoint = '']) => type !== 'tmpfs' && holdsData(mountpoint, type));
-
-const keeps = ({ rules, labels }: ScrapedTarget, names: readonly string[]): boolean =>
-  names.every((name) => rules?.relabel(new Map(Object.entries({ ...labels, __name__: name }))) !== null);
 
 export function preferExporter(
   hostId: string,
