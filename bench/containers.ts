@@ -24,7 +24,7 @@ const DOCKER_GROUP = 990;
 const BROKER = '127.0.0.1:7411';
 const BROKERS = `--brokers ${BROKER}`;
 const KINDS = [
-  { name: 'plain', install: undefined },
+  { name: 'with --watch basic', install: undefined },
   { name: 'installed', install: '' },
   { name: 'installed, all on', install: '--services auto --journal' },
 ];
@@ -42,7 +42,7 @@ async function startAgent(hostname: string, install: string | undefined, root?: 
   const program = join(flags.directory, hostname);
   await unpackProgram(program, root);
   if (install === undefined)
-    startBesideEngine(`${program}/bin/vedette agent ${BROKERS} --host-id ${hostname} --data ${program}.data`, program);
+    startBesideEngine(`${program}/bin/vedette agent --watch basic ${BROKERS} --host-id ${hostname} --data ${program}.data`, program);
   else {
     const shared = { [PROGRAM]: program, '/run/docker.sock': engine.socket };
     const machine = await bootSystemd({ hostname, shared, networkOf: engine });

@@ -19,7 +19,8 @@ export function runtimeVariable(): string {
 /** @param port that of `startBrokers`. */
 export function startAgent(directory: string, port: number, host: string, ...flags: string[]): ChildProcess {
   const common = ['--brokers', `127.0.0.1:${port}`, '--host-id', host, '--data', `${directory}/${host}`];
-  return start(script, ['agent', ...common, ...flags], `${directory}/${host}.log`);
+  // These agents share a host with what is measured.
+  return start(script, ['agent', '--watch=basic', ...common, ...flags], `${directory}/${host}.log`);
 }
 
 export async function askBroker<Answer>(port: number, path: string, query: Record<string, string>): Promise<Answer> {

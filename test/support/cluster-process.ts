@@ -6,6 +6,7 @@ import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { packageRoot } from '../../src/actors/base/stores/package-root.ts';
 import { tempDirectory } from './temp.ts';
 import { until } from './until.ts';
+import { basicAgentEnv } from './vedette-process.ts';
 
 export const program = fileURLToPath(new URL('bin/vedette.mjs', packageRoot));
 
@@ -37,6 +38,7 @@ export async function startCluster(
   const ports = ['--grpc-base', String(base), '--http-base', String(base + 8), '--dashboard', `127.0.0.1:${base + 20}`];
   // Without QUIC, unless a test asks for it: all clusters would want the same UDP port.
   const child = spawn(executable, [...words, 'up', '--data', data, ...ports, '--quic', 'off', ...args], {
+    env: basicAgentEnv(),
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   let output = '';

@@ -16,8 +16,12 @@ export interface VedetteProcess {
 const running = new Set<ChildProcess>();
 process.on('exit', () => running.forEach((child) => child.kill('SIGKILL')));
 
+/** An agent that watches all would connect to the servers of other tests, and to those of this machine. */
+export const basicAgentEnv = (): NodeJS.ProcessEnv => ({ VEDETTE_WATCH: 'basic', ...process.env });
+
 export function startVedette(...args: string[]): VedetteProcess {
-  const child = spawn(process.execPath, ['bin/vedette.mjs', ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
+  const env = ['agent', 'up'].includes(args[0] ?? '') ? basicAgentEnv() : process.env;
+  const child = spawn(process.execPath, ['bin/vedette.mjs', ...args], { env, stdio: ['ignore', 'pipe', 'pipe'] });
   running.add(child);
   child.once('exit', () => running.delete(child));
   let output = '';

@@ -47,6 +47,8 @@ export async function startOwnCluster(
 ): Promise<OwnCluster> {
   // Brokers that join later inherit the environment, too.
   for (const name of Object.keys(process.env)) if (OTHER_SYSTEMS.test(name)) delete process.env[name];
+  // The agent of a scenario must leave the servers of this machine alone.
+  process.env['VEDETTE_WATCH'] = 'basic';
   const directory = mkdtempSync(join(tmpdir(), 'vedette-scenario-'));
   const base = await freePortBase(VIEWED_OFFSET);
   const dashboard = `127.0.0.1:${base + DASHBOARD_OFFSET}`;

@@ -47,14 +47,14 @@ export async function installCommand(role: string | undefined): Promise<Command>
   };
 }
 
-/** A new agent watches all. Another one keeps its choice, even if --config replaces its flags. @param config has its earlier flags. */
+/** An agent keeps its choice, even if --config replaces its flags. @param config has its earlier flags. */
 function watchOf(config: string | undefined): string {
   if (config === undefined) return 'all';
   try {
-    return readSettings(config)['watch'] ?? 'basic';
+    return readSettings(config)['watch'] ?? 'all';
   } catch {
     // --config may replace a damaged file.
-    return 'basic';
+    return 'all';
   }
 }
 

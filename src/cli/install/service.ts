@@ -8,7 +8,7 @@ import { splitAddress } from '../../core/base/text/units.ts';
 import { parseDomain } from '../manage/access/domain.ts';
 import { checkFree } from '../common/process/check-free.ts';
 import type { Command, Flag, Flags, Values } from '../common/flags.ts';
-import { installedWatchFlag, WATCHED_BY_ALL } from '../run/agent/watch.ts';
+import { WATCHED_BY_ALL } from '../run/agent/watch.ts';
 import { withNginxLines } from './beside-web-server.ts';
 import { installedSettings } from './installed.ts';
 import { earlierFlags } from './kept.ts';
@@ -86,7 +86,7 @@ export async function openService(role: Role): Promise<Service> {
   return {
     command: {
       ...command,
-      flags: { ...flags, ...('data' in flags ? data : {}), ...(role === 'agent' && { watch: installedWatchFlag }) },
+      flags: { ...flags, ...('data' in flags ? data : {}) },
       ...earlierFlags(role),
     },
     async check(values) {

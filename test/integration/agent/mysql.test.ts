@@ -24,7 +24,7 @@ let host: ServiceHost;
 const as = (user: string) => `setpriv --reuid ${user} --regid $(id -g ${user}) --clear-groups`;
 const sql = (text: string, socket = '/run/mysqld/mysqld.sock') =>
   host.run(`mariadb -N -S ${socket} -e ${shellWord(text.replaceAll('\n', ' '))}`);
-const AGENT = `${as('nobody')} vedette agent --brokers 127.0.0.1:7411 --host-id db --data /run/agent --programs off --scrape-interval 1s --services auto`;
+const AGENT = `${as('nobody')} vedette agent --brokers 127.0.0.1:7411 --host-id db --data /run/agent --watch basic --programs off --scrape-interval 1s --services auto`;
 
 async function restartAgent(flags = ''): Promise<void> {
   await host.stop('agent');

@@ -20,7 +20,7 @@ const as = (user: string) => `setpriv --reuid ${user} --regid $(id -g ${user}) -
 const startAgent = (flags: string) =>
   host.start(
     'agent',
-    `${as('nobody')} vedette agent --brokers 127.0.0.1:7411 --host-id db --data /run/agent --programs off --scrape-interval 1s ${flags}`,
+    `${as('nobody')} vedette agent --brokers 127.0.0.1:7411 --host-id db --data /run/agent --watch basic --programs off --scrape-interval 1s ${flags}`,
   );
 
 async function restartAgent(flags: string): Promise<void> {
@@ -68,7 +68,7 @@ test.before(async () => {
 });
 test.after(() => host.close());
 
-test('by default, the agent lists the services, and connects to none', async () => {
+test('with --watch basic, the agent lists the services, and connects to none', async () => {
   await startAgent('');
   await statesBecome('postgresql 5432 found', 'redis 6379 found', 'nginx 80 found');
   assert.equal(new Set((await listed()).services.map(({ remedy }) => remedy)), new Set(['--services auto']));

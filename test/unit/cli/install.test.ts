@@ -136,9 +136,10 @@ test('an agent comes with a timer that may open the disks, and gets no such righ
 test('an agent comes with relays that have no network, and pass on lines only with --journal', () => {
   const relayOf = (...flags: [string, string][]) =>
     textOf(planInstall('agent', new Map(flags), archive), '/etc/systemd/system/vedette-podman.service');
-  assert.match(relayOf(), '\nExecStart=/opt/vedette/bin/vedette engine-relay podman\n');
+  assert.match(relayOf(), '\nExecStart=/opt/vedette/bin/vedette engine-relay podman --count-logs\n');
+  assert.match(relayOf(['watch', 'basic']), 'engine-relay podman\n');
   assert.match(relayOf(), /\nPrivateNetwork=yes\n.*\nCapabilityBoundingSet=\n/s);
-  assert.match(relayOf(['journal', 'true']), 'engine-relay podman --journal\n');
+  assert.match(relayOf(['journal', 'true']), 'engine-relay podman --journal --count-logs\n');
   assert.is(relayOf(['containers', 'off']), '');
   assert.is(planInstall('broker', new Map(), archive).files.length, 2);
 });
@@ -307,7 +308,8 @@ test('a single flag overrides --watch in both directions, and no choice sends lo
     assert.not.ok(values.switch('journal') || values.optional('logs'));
     return `${values.text('services')} ${values.switch('connections')}`;
   }
-  assert.is(watched(''), 'find false');
+  assert.is(watched(''), 'auto true');
+  assert.is(watched('--watch basic'), 'find false');
   assert.is(watched('--watch all'), 'auto true');
   assert.is(watched('--watch all --services find'), 'find true');
   assert.is(watched('--connections off --watch all'), 'auto false');
@@ -319,9 +321,9 @@ test('an installation stores the choice and its exceptions, and says what all wo
   const { settings } = await openService('agent');
   const stored = (line: string) => Object.fromEntries(settings(agentWith(line)));
   assert.equal(stored('--watch all --services find'), { brokers: 'b:1', watch: 'all', services: 'find' });
-  assert.equal(stored('--watch basic'), { brokers: 'b:1' });
+  assert.equal(stored('--watch basic'), { brokers: 'b:1', watch: 'basic' });
   assert.match(
-    choicesComment(agentWith('--services auto')),
+    choicesComment(agentWith('--watch basic --services auto')),
     'To add connections, served certificates and failures in logs: sudo vedette install agent --watch all',
   );
   assert.not.match(choicesComment(agentWith('--watch all --connections=off')), /To add|connections/);

@@ -113,6 +113,10 @@ spec:
             {{- if or .Values.scrape.configs $findsServices }}
             - --scrape-group={{ $name }}
             {{- end }}
+            {{- /* This user may read neither the journal nor other processes' logs. */}}
+            {{- if not (hasKey (.Values.agent.flags | default dict) "count-logs") }}
+            - --count-logs=off
+            {{- end }}
             {{- include "vedette.flags" .Values.agent.flags | indent 12 }}
           resources: {{ toJson .Values.agent.resources }}
           volumeMounts:

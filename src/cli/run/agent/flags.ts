@@ -19,7 +19,7 @@ import { logFlags } from './logs.ts';
 import { nodeMetricsFlags } from './node-metrics.ts';
 import { ownPagesFlags } from './own-pages.ts';
 import { scrapeConfigFlags } from './scrape-config.ts';
-import { serviceFlags, servicesFlag } from './services.ts';
+import { serviceFlags } from './services.ts';
 import { reporterFlags } from './reporter.ts';
 import { watchFlag } from './watch.ts';
 import { checkLinux, platform } from '../../../actors/base/stores/platform.ts';
@@ -72,7 +72,6 @@ export const agentFlags: Command['flags'] = {
   'host-root': { value: 'DIR', help: 'in a container: measure the host, whose / is mounted at this directory' },
   'kubernetes-node': kubernetesNodeFlag,
   ...serviceFlags,
-  services: { ...servicesFlag, defaultHelp: 'auto with --watch all, as in a new installation; otherwise find' },
   journal: journalFlag,
   ...logFlags,
   scrape: scrapeFlag,

@@ -18,9 +18,10 @@ import { parseServiceSettings } from '../../../core/host/services/settings.ts';
 import { shellWord } from '../../../core/host/services/shell.ts';
 import type { Flag, Flags, Values } from '../../common/flags.ts';
 
-export const servicesFlag: Flag = {
+const servicesFlag: Flag = {
   value: 'find|auto|off',
   default: 'find',
+  defaultHelp: 'auto; find with --watch basic',
   help: 'find lists services such as PostgreSQL, Redis and nginx, and connects to none; auto also watches them',
 };
 
@@ -59,7 +60,8 @@ function choiceOf(values: Values) {
 
 /** Checks the flags, and passes them to the agent of `vedette up`. */
 export function passServices(values: Values): void {
-  process.env['VEDETTE_SERVICES'] = choiceOf(values).mode;
+  const { mode } = choiceOf(values);
+  if (values.isSet('services')) process.env['VEDETTE_SERVICES'] = mode;
   process.env['VEDETTE_SERVICE'] = values.optional('service') ?? '';
 }
 

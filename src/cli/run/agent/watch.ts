@@ -1,5 +1,6 @@
 // The flag --watch, which gives other flags of the agent their defaults. An installation stores the choice and not these flags, so that `all`
 // grows with an upgrade.
+import { platform } from '../../../actors/base/stores/platform.ts';
 import { invalidArgument } from '../../../core/base/errors.ts';
 import { type Flag, type Values, withDefaults } from '../../common/flags.ts';
 
@@ -13,14 +14,12 @@ export const WATCHED_BY_ALL: readonly { readonly flag: string; readonly value: s
 
 const HELP = `all stands for ${WATCHED_BY_ALL.map(({ flag, value }) => `--${flag} ${value}`).join(' ')}, unless these flags are set; it sends no text of logs`;
 
-export const watchFlag: Flag = { value: 'all|basic', default: 'basic', help: HELP };
-
-/** A default would replace the choice of an installed agent. */
-export const installedWatchFlag: Flag = { value: 'all|basic', help: `${HELP} (default for a new agent: all)` };
+/** It has no `default`, so that an installation stores either choice. */
+export const watchFlag: Flag = { value: 'all|basic', help: `${HELP} (default all, on Linux)` };
 
 /** Returns the flags with the defaults that --watch gives them. @throws VedetteError INVALID_ARGUMENT */
 export function withWatched(values: Values): Values {
-  const choice = values.optional('watch') ?? 'basic';
+  const choice = values.optional('watch') ?? (platform.isLinux ? 'all' : 'basic');
   if (choice === 'basic') return values;
   if (choice !== 'all') throw invalidArgument('watch', `--watch must be all or basic, not ${JSON.stringify(choice)}`);
   return withDefaults(values, Object.fromEntries(WATCHED_BY_ALL.map(({ flag, value }) => [flag, value])));

@@ -52,7 +52,7 @@ export function agentFlags({ name, labels, ticked }: AgentChoices): string[] {
   return [
     ...(name === '' ? [] : [`--host-id=${shellWord(name)}`]),
     ...Object.entries(labels).map(([label, value]) => `--label ${shellWord(`${label}=${value}`)}`),
-    // An agent in a checkout, or one that was installed earlier, does not have it by default.
+    // An agent that is installed again would otherwise keep an earlier `--watch basic`.
     '--watch all',
     ...BOXES.flatMap(({ id, on, off }) => (ticked.includes(id) ? on : off) ?? []),
   ];
