@@ -40,6 +40,9 @@ const controlEntries = [
   { documentChanged: { kind: 'rule', name: 'a', version: 0, body: '{}' } },
   { alertsChanged: { alerts: [{ rule: 'a', subject: 'web-1', state: 'firing', firedMs: NOW }] } },
   { audited: { who: 'admin', what: 'saved the rule a' } },
+  { audited: { who: 'admin', what: 'requested DELETE /a', opens: 'a' } },
+  { audited: { who: 'admin', what: 'requested DELETE /b', opens: 'b' } },
+  { audited: { who: 'admin', what: 'deleted a', closes: 'a' } },
   { announced: { brokerId: 'b1', grpcAddress: 'b1:1' }, features: ['samples'] },
 ].map((change) => encodeControlEntry({ stampMs: NOW, ...change }));
 const control = createControlState();

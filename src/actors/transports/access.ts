@@ -44,9 +44,6 @@ import { isLoopback } from './loopback.ts';
 
 export const accessOfCall = (path: string): Access => GRPC_ACCESS[path] ?? 'admin';
 
-/** Records that a caller changed something. */
-export type Audit = (caller: Caller, what: string) => void;
-
 /** The parts of a call that the access check needs. */
 export interface Call extends Ends {
   /** The same object for all calls on one connection. */

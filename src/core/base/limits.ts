@@ -129,8 +129,8 @@ export const limits = {
     keepExpiredMs: 7 * 86_400_000,
     /** Each broker and dashboard reports the use of a token once in this time. */
     lastUseStepMs: 900_000,
-    /** The entries of each kind in the audit log. Logouts count as logins. All replicas must agree, so a change needs a new format. */
-    audit: { changes: 2_000, logins: 1_000, acknowledgements: 1_000, searches: 1_000 },
+    /** The entries of each kind in the audit log. Logouts count as logins, and `open` are requests whose outcome is not known. All replicas must agree, so a change needs a new format. */
+    audit: { changes: 2_000, logins: 1_000, acknowledgements: 1_000, searches: 1_000, open: 1_000 },
   },
   signOn,
   control: {

@@ -16,7 +16,7 @@ import { metricsInQuery } from '../../../core/alerts/rules/parsed-query.ts';
 import { ruleJson } from '../../../core/alerts/rules/rule.ts';
 import { adviceOf } from '../../../core/alerts/rules/text.ts';
 import { remembered } from '../../../core/base/cached.ts';
-import { failedPrecondition, notFound } from '../../../core/base/errors.ts';
+import { failedPrecondition, hasCode, notFound } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
 import type { vedette } from '../../../core/data/proto/proto.ts';
 import { forEachConcurrently } from '../../../streams/concurrency.ts';
@@ -111,8 +111,12 @@ export function createActiveAlerts(
     const others = also.flatMap((other) => activeAlert(ports.state.alerts, other) ?? []);
     const ids = [before, ...others].filter((alert) => alert.firedMs > 0 && isNeeded(alert)).map(alertId);
     if (ids.length > 0) {
-      await forEachConcurrently(ids, CHANGES_AT_ONCE, async (one) => {
-        await ports.change({ alertAcknowledged: { ...change, id: one } });
+      const apply = (one: string) => ports.change({ alertAcknowledged: { ...change, id: one } });
+      // A refusal must mean that nothing has changed. So the named alert comes first, and the others may have ended.
+      const [first = '', ...rest] = ids;
+      await apply(first);
+      await forEachConcurrently(rest, CHANGES_AT_ONCE, async (one) => {
+        await apply(one).catch((error: unknown) => hasCode(error, 'FAILED_PRECONDITION') || Promise.reject(error));
       });
       await ports.caughtUp();
     }

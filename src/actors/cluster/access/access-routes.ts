@@ -10,7 +10,7 @@ import type { ClusterAccess } from './cluster-access.ts';
 import { hashOf, tokenKind, type Tokens } from './tokens.ts';
 import { route } from '../../base/api/route.ts';
 
-export function accessRoutes({ tokens, logins, audit, recordLogin }: ClusterAccess, clock: Clock): Route[] {
+export function accessRoutes({ tokens, logins, audit, audited }: ClusterAccess, clock: Clock): Route[] {
   return [
     ...documentRoutes(tokenKind, {
       completeness: () => tokens.completeness(),
@@ -54,8 +54,9 @@ export function accessRoutes({ tokens, logins, audit, recordLogin }: ClusterAcce
     route('POST /api/v1/logins/redeem', ({ body: { code } }) => logins.redeem(code)),
     route('POST /api/v1/logins/end', async ({ caller }) => {
       if (caller?.person === undefined || caller.tokenId === null) return {};
-      await tokens.remove(caller.tokenId);
-      recordLogin(caller.name, 'logged out');
+      const { name: who, tokenId } = caller;
+      const run = () => tokens.remove(tokenId);
+      await audited({ who, request: 'a logout', isLogin: true, run, describe: () => 'logged out' });
       return {};
     }),
     route('GET /api/v1/audit', async () => {

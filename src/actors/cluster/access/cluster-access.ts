@@ -2,7 +2,7 @@
 import { distinctUntilChanged, map, type Observable, share, skip, startWith } from 'rxjs';
 import type { AuditRecord } from '../../../core/features/control/audit-log.ts';
 import type { ControlState } from '../../../core/features/control/control-state.ts';
-import { describeError, invalidArgument } from '../../../core/base/errors.ts';
+import { invalidArgument } from '../../../core/base/errors.ts';
 import { checkHostLabels } from '../../../core/data/model/frame-check.ts';
 import type { LogIndex } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
@@ -11,6 +11,7 @@ import { timeRange } from '../../../streams/time/clock.ts';
 import { repeat } from '../../../streams/time/repeat.ts';
 import { type DocumentPorts, type DocumentStore, openStore } from '../control/document-store.ts';
 import { storedRights } from './agent-rights.ts';
+import { type AuditTrail, createAuditTrail } from './audit-trail.ts';
 import { openLastUse } from './last-use.ts';
 import { createUseReporter } from './use-reporter.ts';
 import { createLogins, loginKind, type Logins, type StoredLogin } from './logins.ts';
@@ -38,14 +39,11 @@ export interface ClusterTokens extends Tokens, Pick<DocumentStore<Token>, 'compl
   noteUse(id: string): void;
 }
 
-export interface ClusterAccess {
+export interface ClusterAccess extends AuditTrail {
   readonly tokens: ClusterTokens;
   readonly logins: Logins;
   /** Newest first. */
-  audit(): readonly AuditRecord[];
-  record(who: string, what: string): void;
-  /** Like `record`, for a login or a logout. */
-  recordLogin(who: string, what: string): void;
+  audit(): readonly Omit<AuditRecord, 'openId'>[];
   stop(): void;
 }
 
@@ -71,6 +69,9 @@ function checkBoundLabels(labels: Readonly<Record<string, string>>): void {
     throw invalidArgument('labels', `the label ${empty} is empty; give it a value or a glob, such as eu or eu-*`);
 }
 
+const shown = ({ openId, ...record }: AuditRecord) =>
+  openId === undefined ? record : { ...record, what: `${record.what} (the outcome is not known)` };
+
 /** The leader deletes expired documents. Gates do not wait for that. */
 function sweep(
   kind: string,
@@ -86,7 +87,7 @@ function sweep(
 }
 
 export function createClusterAccess(ports: ClusterAccessPorts): ClusterAccess {
-  const { state, change, changes, newSecret, clock, warn } = ports;
+  const { state, change, changes, newSecret, clock } = ports;
   const [documents, logins] = [openStore(tokenKind, ports), openStore(loginKind, ports)];
   const stored = (): StoredLogin[] => [...documents.all().values(), ...logins.all().values()];
   let [tokensSeen, loginsSeen, all]: [unknown, unknown, readonly Token[]] = [null, null, []];
@@ -102,11 +103,7 @@ export function createClusterAccess(ports: ClusterAccessPorts): ClusterAccess {
     sweep(tokenKind.name, documents, limits.access.keepExpiredMs, ports);
     sweep(loginKind.name, logins, 0, ports);
   });
-  const recorder = (isLogin: boolean) => (who: string, what: string) => {
-    change({ audited: { who, what, ...(isLogin && { isLogin }) } }).catch((error: unknown) =>
-      warn(`not in the audit log (${describeError(error)}): ${who}: ${what}`),
-    );
-  };
+  const trail = createAuditTrail(ports);
 
   return {
     tokens: {
@@ -158,11 +155,11 @@ export function createClusterAccess(ports: ClusterAccessPorts): ClusterAccess {
       },
       completeness: documents.completeness,
     },
-    logins: createLogins({ ...ports, store: logins, recordLogin: recorder(true) }),
-    audit: () => state.audit.all.toReversed(),
-    record: recorder(false),
-    recordLogin: recorder(true),
+    logins: createLogins({ ...ports, store: logins, trail }),
+    audit: () => state.audit.all.toReversed().map(shown),
+    ...trail,
     stop() {
+      trail.stop();
       sweeping.cancel();
       uses.stop();
     },

@@ -13,6 +13,7 @@ import { type Person, type PersonRole, TOKEN_NAME_LENGTH_MAX } from '../../base/
 import { fieldsOf } from '../../base/api/http-route.ts';
 import type { Json } from '../../base/api/table/json.ts';
 import type { DocumentPorts, DocumentStore } from '../control/document-store.ts';
+import type { AuditTrail } from './audit-trail.ts';
 import { findToken, hasExpired, hashOf, lifetimeOf, mintToken, ownerOf, parseToken, type Token } from './tokens.ts';
 
 export interface NewLogin {
@@ -51,7 +52,7 @@ export const loginKind: StoredKind<StoredLogin> = {
 export interface LoginPorts extends Pick<DocumentPorts, 'caughtUp' | 'clock'> {
   readonly store: DocumentStore<StoredLogin>;
   readonly newSecret: () => string;
-  readonly recordLogin: (who: string, what: string) => void;
+  readonly trail: AuditTrail;
 }
 
 /** Longer than the id of any other token, so the two never collide. */
@@ -69,7 +70,7 @@ function slotsOf({ issuer, subject }: Person): string[] {
   return Array.from({ length: loginsPerPerson }, (_, slot) => `${key}-${slot}`);
 }
 
-export function createLogins({ store, caughtUp, clock, newSecret, recordLogin }: LoginPorts): Logins {
+export function createLogins({ store, caughtUp, clock, newSecret, trail }: LoginPorts): Logins {
   const lasting = (lifetimeMs: Millis) => ({ createdMs: clock.now(), expiresMs: clock.now() + lifetimeMs });
 
   async function add({ person, role, name, lifetimeMs = loginMs }: NewLogin, link?: { readonly givesMs: Millis }) {
@@ -94,7 +95,7 @@ export function createLogins({ store, caughtUp, clock, newSecret, recordLogin }:
   return {
     async issue(request) {
       const { login, token } = await add(request);
-      recordLogin(ownerOf(login), `logged in as ${login.person.subject} of ${login.person.issuer}`);
+      await trail.record(ownerOf(login), `logged in as ${login.person.subject} of ${login.person.issuer}`, true);
       return { id: login.id, token, expiresMs: login.expiresMs };
     },
     async createLink({ role, name, expires }) {
@@ -113,10 +114,13 @@ export function createLogins({ store, caughtUp, clock, newSecret, recordLogin }:
         const { givesMs, ...link } = stored;
         const { token, hash } = mintToken(link.id, newSecret);
         const login = { ...link, hash, ...lasting(givesMs) };
-        await store.write(slot, login, store.versionOf(slot)).catch((error: unknown) => {
+        // Another use of the link may be stored while the entry is written.
+        const version = store.versionOf(slot);
+        const run = () => store.write(slot, login, version);
+        const action = { who: ownerOf(login), request: 'a login with a link', isLogin: true, run } as const;
+        await trail.audited({ ...action, describe: () => 'logged in with a link' }).catch((error: unknown) => {
           throw isConflict(error) ? gone : error;
         });
-        recordLogin(ownerOf(login), 'logged in with a link');
         return { id: login.id, token, expiresMs: login.expiresMs };
       }
       throw gone;

@@ -5,6 +5,8 @@
 // Invariants
 //   1. A change is applied at most once, because all attempts are the same call of one session (core/features/control/control-sessions.ts).
 //   2. A session has one call at a time. A call whose outcome stays unknown is never applied after the next one, which has a higher number.
+//   3. Changes, their entries in the audit log, and the entries of searches each have their own queue and session. So none waits for the others.
+import { SEARCHED } from '../../../core/features/control/audit-log.ts';
 import { type ControlResult, SESSION_EXPIRED } from '../../../core/features/control/control-sessions.ts';
 import { type ControlChange, encodeControlEntry } from '../../../core/features/control/control-state.ts';
 import type { BrokerId, Millis } from '../../../core/base/ids.ts';
@@ -39,9 +41,23 @@ interface Work {
 const { waitingMax } = limits.control;
 
 const STOPPING = notDone('UNAVAILABLE', 'this broker is stopping');
-const TOO_MANY = notDone('RESOURCE_EXHAUSTED', `${waitingMax} changes to the cluster are already waiting`);
 
 export function createControlProposer(ports: ControlProposerPorts): ControlProposer {
+  const changes = createQueue(ports, 'changes to the cluster');
+  const entries = createQueue(ports, 'entries of the audit log');
+  const searches = createQueue(ports, 'searches');
+  const queueOf = ({ audited }: ControlChange) =>
+    audited ? (audited.what?.startsWith(SEARCHED) ? searches : entries) : changes;
+  return {
+    propose: (change, done, call) => queueOf(change).propose(change, done, call),
+    stop() {
+      for (const queue of [changes, entries, searches]) queue.stop();
+    },
+  };
+}
+
+function createQueue(ports: ControlProposerPorts, what: string): ControlProposer {
+  const tooMany = notDone('RESOURCE_EXHAUSTED', `${waitingMax} ${what} are already waiting`);
   const { clock, calls, leader, deadlineMs = () => limits.control.deadlineMs } = ports;
   const waiting: Work[] = [];
   let current: Work | null = null;
@@ -92,7 +108,7 @@ export function createControlProposer(ports: ControlProposerPorts): ControlPropo
     propose(change, done, call) {
       const deadline = clock.monotonic() + deadlineMs();
       if (stopped || (call === undefined && waiting.length >= waitingMax)) {
-        const outcome = stopped ? STOPPING : TOO_MANY;
+        const outcome = stopped ? STOPPING : tooMany;
         clock.defer(() => done(outcome));
         return;
       }

@@ -17,8 +17,8 @@ import type { Found, Problem, Search, SearchLogs } from './log-search.ts';
 
 export interface LogRoutePorts {
   readonly search: SearchLogs;
-  /** Writes to the audit log. */
-  readonly record: (who: string, what: string) => void;
+  /** Writes to the audit log. A search runs only after that. */
+  readonly record: (who: string, what: string) => Promise<void>;
   readonly clock: Clock;
 }
 
@@ -95,8 +95,8 @@ function shortList(names: readonly string[]): string {
 }
 
 /** Following repeats a search every few seconds. So one that a recent entry includes is not written again. */
-function createAudit({ record, clock }: LogRoutePorts): (who: string, search: Search) => void {
-  const recent = new Map<string, { readonly at: Millis; readonly fromMs: Millis }>();
+function createAudit({ record, clock }: LogRoutePorts): (who: string, search: Search) => Promise<void> {
+  const recent = new Map<string, { readonly at: Millis; readonly fromMs: Millis; readonly written: Promise<void> }>();
   const timeText = (ms: Millis) => new Date(ms).toISOString().replace(/\.\d+/, '');
   return (who, { hosts, question: { fromMs, toMs, units, containers, text, priority } }) => {
     const filters = [
@@ -110,9 +110,13 @@ function createAudit({ record, clock }: LogRoutePorts): (who: string, search: Se
     for (const [old, entry] of recent)
       if (at - entry.at > auditedMs || recent.size > REMEMBERED_MAX) recent.delete(old);
     const key = JSON.stringify([who, toMs, hosts, units, containers, priority, text]);
-    if ((recent.get(key)?.fromMs ?? Number.POSITIVE_INFINITY) <= fromMs) return;
-    recent.set(key, { at, fromMs });
-    record(who, `${SEARCHED}from ${timeText(fromMs)}${toMs ? ` to ${timeText(toMs)}` : ''} ${filters.join(', ')}`);
+    const earlier = recent.get(key);
+    if (earlier !== undefined && earlier.fromMs <= fromMs) return earlier.written;
+    const range = `from ${timeText(fromMs)}${toMs ? ` to ${timeText(toMs)}` : ''}`;
+    const written = record(who, `${SEARCHED}${range} ${filters.join(', ')}`);
+    recent.set(key, { at, fromMs, written });
+    written.catch(() => recent.delete(key));
+    return written;
   };
 }
 
@@ -156,7 +160,7 @@ export function logRoutes(ports: LogRoutePorts): Route[] {
   return [
     route('GET /api/v1/logs', async ({ query, caller = localCaller, signal }) => {
       const search = parseSearch(query, ports.clock.now());
-      audit(caller.name, search);
+      await audit(caller.name, search);
       return answerOf(await ports.search(search, signal), search.question.follows === true);
     }),
   ];

@@ -29,7 +29,8 @@ import { forEachMethod } from '../../base/api/grpc-method.ts';
 import type { CallContext, MonitorService } from '../../base/api/monitor-service.ts';
 import { otlpAnswer } from '../../storage/protocols/protocol-routes.ts';
 import type { Caller } from '../../base/api/caller.ts';
-import { accessOfCall, type Audit, type Gate, openGate } from '../access.ts';
+import type { AuditTrail } from '../../cluster/access/audit-trail.ts';
+import { accessOfCall, type Gate, openGate } from '../access.ts';
 import { catchServerListeners } from '../boundary.ts';
 import { runTransportWork } from '../transport-work.ts';
 import { acceptMany } from './accept-many.ts';
@@ -76,7 +77,7 @@ export interface GrpcServerOptions {
   /** Checks who may call what (../access.ts). By default, callers need no tokens. */
   readonly gate?: Gate;
   /** Called after an admin changed something. */
-  readonly audit?: Audit;
+  readonly audit?: AuditTrail['audited'];
 }
 
 // Turn off the log of grpc-js. It also reports the same problems to us as errors.
@@ -94,7 +95,7 @@ export async function startGrpcServer({
   snapshots,
   certificates = null,
   gate = openGate,
-  audit = () => {},
+  audit = ({ run }) => run(),
 }: GrpcServerOptions): Promise<GrpcServer> {
   const server = new Server({
     'grpc.max_receive_message_length': MESSAGE_BYTES_MAX,
@@ -252,16 +253,16 @@ function unary<Request, Response>(
   };
 }
 
-function adminHandlers(admin: AdminService, audit: Audit): UntypedServiceImplementation {
+function adminHandlers(admin: AdminService, audit: AuditTrail['audited']): UntypedServiceImplementation {
   const answers = adminAnswers(admin);
   const changes = adminChanges(admin);
   return forEachMethod(adminDefinition, (name) =>
     // The definition of the same name has decoded the request.
     unary(async (request: unknown, _, caller) => {
       const what = await changes[name]?.(request as never);
-      const response = await answers[name](request as never);
-      if (what !== undefined && caller !== undefined) audit(caller, what);
-      return response;
+      const run = async (): Promise<unknown> => answers[name](request as never);
+      if (what === undefined || caller === undefined) return run();
+      return audit({ who: caller.name, request: `${name} ${JSON.stringify(request)}`, run, describe: () => what });
     }),
   );
 }

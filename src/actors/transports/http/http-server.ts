@@ -11,14 +11,13 @@ import { splitAddress } from '../../../core/base/text/units.ts';
 import { parseUrl } from '../../../core/base/net/url.ts';
 import { callerError } from '../../../streams/caller-error.ts';
 import { callerLeft } from '../../../streams/run-work.ts';
-import { type Caller, isPrivileged } from '../../base/api/caller.ts';
-import { changeText } from '../../cluster/access/change-text.ts';
+import type { Caller } from '../../base/api/caller.ts';
 import { hasSafeAccess } from '../../cluster/access/rules.ts';
 import { tokenIn } from '../../cluster/access/token-header.ts';
 import { loginProblemOf } from '../../cluster/access/tokens.ts';
 import { compilePath } from '../../base/api/http-path.ts';
 import { type HttpRequest, isReply, type Route } from '../../base/api/http-route.ts';
-import { type Audit, callOf, checkContentType, createOriginCheck, type Gate, openGate } from '../access.ts';
+import { callOf, checkContentType, createOriginCheck, type Gate, openGate } from '../access.ts';
 import { Boundary } from '../boundary.ts';
 import { withoutBasePath } from './base-path.ts';
 import { type Certificates, isOwnCertificate } from '../certificates.ts';
@@ -52,8 +51,6 @@ export interface HttpServerOptions {
   readonly contextFor?: ContextFor | undefined;
   /** Checks who may call what (access.ts). By default, callers need no tokens. */
   readonly gate?: Gate;
-  /** Called after an operator or an admin changed something. */
-  readonly audit?: Audit;
 }
 
 /** @throws VedetteError FAILED_PRECONDITION if the server cannot listen on the address. */
@@ -66,7 +63,6 @@ export async function startHttpServer({
   certificates = null,
   contextFor,
   gate = openGate,
-  audit,
 }: HttpServerOptions): Promise<HttpServer> {
   for (const route of routes)
     assert(
@@ -143,10 +139,6 @@ export async function startHttpServer({
     if (method !== 'GET') await gate.admit(access, callOf(request));
     const answered = answerTo({ params, query: url.searchParams, caller, body, signal, ...wayOf(request, basePath) });
     const answer = await (access === 'viewer' ? unlessRevoked(answered, gate, caller, left) : answered);
-    if (isPrivileged(access) && method !== 'GET') {
-      const { change = changeText(method, url.pathname, body) } = isReply(answer) ? answer : {};
-      if (change !== null) audit?.(caller, change);
-    }
     if (isReply(answer)) {
       for (const [name, value] of Object.entries(answer.headers ?? {})) response.setHeader(name, value);
       await send(request, response, answer.status, answer.body, answer.contentType);

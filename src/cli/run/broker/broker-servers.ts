@@ -4,8 +4,9 @@ import { route } from '../../../actors/base/api/route.ts';
 import { withOpenApi } from '../../../actors/base/api/served-routes.ts';
 import { brokerRoutes } from '../../../actors/broker/broker-routes.ts';
 import type { Broker } from '../../../actors/broker/broker.ts';
+import { auditedRoutes } from '../../../actors/cluster/access/audited-routes.ts';
 import { signOnRoutes } from '../../../actors/dashboard/sign-on/sign-on-routes.ts';
-import { type Audit, createGate } from '../../../actors/transports/access.ts';
+import { createGate } from '../../../actors/transports/access.ts';
 import type { createGrpcPeers } from '../../../actors/transports/grpc/grpc-peers.ts';
 import { startGrpcServer } from '../../../actors/transports/grpc/grpc-server.ts';
 import type { createGrpcSnapshots } from '../../../actors/transports/grpc/grpc-snapshots.ts';
@@ -35,7 +36,6 @@ export async function startServers(
   const { tokens } = broker.access;
   const needsTokens = certificates !== null;
   const gate = createGate({ tokens, noteUse: tokens.noteUse, clock, needsTokens, localUsers, warn });
-  const audit: Audit = ({ name }, what) => broker.access.record(name, what);
   const grpc = await startGrpcServer({
     address: grpcAddress,
     service: broker.service,
@@ -44,7 +44,7 @@ export async function startServers(
     snapshots,
     certificates,
     gate,
-    audit,
+    audit: broker.access.audited,
   });
   const routes = withOpenApi('broker', programVersion(), [
     ...brokerRoutes(broker, clock, inspector, metrics),
@@ -58,6 +58,6 @@ export async function startServers(
     // `vedette doctor` reads the version and the clock here.
     route('GET /api/v1/version', () => ({ version: programVersion(), nowMs: clock.now() })),
   ]);
-  const http = await startHttpServer({ address: httpAddress, routes, publicHosts, certificates, gate, audit });
+  const http = await startHttpServer({ address: httpAddress, routes: auditedRoutes(routes, broker.access), publicHosts, certificates, gate });
   return { grpc, http };
 }
