@@ -347,10 +347,10 @@ test('a viewer reads; only an admin changes something, and the audit log says wh
   );
   const audit = async () =>
     ((await ask(admin.token, broker, '/api/v1/audit')).body as { changes: { who: string; what: string }[] }).changes;
-  // A change is answered before its record is written.
+  // On a busy machine, a change may be answered before its entry is complete.
   await until(
     'both snapshots are in the audit log',
-    async () => (await audit()).filter(({ what }) => what.includes('snapshot')).length >= 2,
+    async () => (await audit()).filter(({ what }) => what.includes('took a snapshot')).length >= 2,
   );
   const [last] = await audit();
   assert.equal([last?.who, last?.what], [`admin ${admin.id} (Anna)`, 'took a snapshot of control']);

@@ -48,7 +48,9 @@ const entriesOf = (world: World): string[] =>
     .map(({ what }) => what);
 
 test('in a burst, a search has its entry or is refused, and a silence does not wait for it', async () => {
-  const world = await started(1, 3, 1);
+  const world = createWorld({ brokers: 3, shards: 1, replicas: 3, seed: 1, latency: { networkMs: 2, syncMs: 5 } });
+  for (const id of world.ids) world.start(id);
+  await world.until('all are ready', allReady(world));
   const { search, silence } = clientOf(world);
   const texts = Array.from({ length: 3 * limits.control.waitingMax }, (_, at) => `word-${at}`);
   let answered = 0;
@@ -102,7 +104,7 @@ test('a refused request leaves no entry, and one that only reads needs none', as
   const { call } = clientOf(world);
   const codes = Promise.all([
     call('DELETE /api/v1/checks/{name}', { params: { name: 'none' } }),
-    call('POST /api/v1/silences', { body: { for: JSON.parse(`${'['.repeat(9_000)}${']'.repeat(9_000)}`) } }),
+    call('POST /api/v1/silences', { body: { deep: JSON.parse(`${'['.repeat(9_000)}${']'.repeat(9_000)}`) } }),
     call('POST /api/v1/alerts/test', { body: { promql: 'vector(1)', since: '1m' } }),
   ]);
   assert.deepEqual(await answerOf(world, 'the answers', codes), ['NOT_FOUND', 'INVALID_ARGUMENT', 'done']);

@@ -53,7 +53,8 @@ const ID_LENGTH = 16;
 
 /** Whatever has become of the entry, the action has not run. So the caller may repeat it. */
 function notDone(error: unknown): VedetteError {
-  const message = `nothing was done, because it cannot be written to the audit log: ${describeError(error)}`;
+  const reason = describeError(error).replace(/^the outcome is unknown: /, '');
+  const message = `nothing was done, because it cannot be written to the audit log: ${reason}`;
   return hasCode(error, 'RESOURCE_EXHAUSTED') ? new VedetteError(error.code, message) : unavailable(message, 500);
 }
 
