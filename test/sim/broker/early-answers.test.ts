@@ -31,7 +31,7 @@ for (const brokers of [1, 3])
     for (const id of world.ids) world.start(id);
     await world.until('all brokers are ready', allReady(world));
     const { alerts, access } = world.broker(ONE);
-    access.record('admin', 'saved a rule');
+    void access.record('admin', 'saved a rule');
     await answerOf(world, 'a rule', alerts.putRule('always', { promql: 'vector(1)' }, undefined));
     await world.until('it fires', () => alerts.list().alerts.length > 0);
     world.crash(ONE);

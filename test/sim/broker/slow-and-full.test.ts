@@ -53,7 +53,7 @@ test('a leader with a full disk hands over; tokens are revoked and silences set 
     const silence = { rules: ['host-offline'], for: '1h', why: `set at ${at}` };
     await settled(world, world.broker(at).alerts.putSilence(null, silence, undefined));
   }
-  world.broker(full).access.record('admin', 'revoked a token');
+  void world.broker(full).access.record('admin', 'revoked a token');
   await world.advance(1_000);
   for (const at of world.ids) {
     assert.equal(world.broker(at).alerts.silences().length, 3);

@@ -64,7 +64,7 @@ test('a token and a login end on time, also for open streams, and are swept late
 
 test('a person who logs in again and again crowds out no other login, no token and no change', async () => {
   const world = await started(1, 3, 1);
-  accessOf(world).record('admin', 'removed a broker');
+  void accessOf(world).record('admin', 'removed a broker');
   await logIn(world, 'ben');
   const oldest = await logIn(world, 'anna');
   const atOnce = [0, 1, 2, 3].map((at) => accessOf(world, at).logins.issue(login('anna')));
@@ -127,7 +127,7 @@ test('many requests cause one write, and every broker then knows the last use', 
 test('acknowledgements push no change out of the audit log', async () => {
   const world = await started(1, 1, 1);
   for (const what of ['removed a broker', ...[1, 2, 3, 4].map((id) => `acknowledged the alert ${id}`)]) {
-    accessOf(world).record('admin', what);
+    void accessOf(world).record('admin', what);
     await world.advance(100);
   }
   assert.deepEqual(
