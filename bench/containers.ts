@@ -42,7 +42,10 @@ async function startAgent(hostname: string, install: string | undefined, root?: 
   const program = join(flags.directory, hostname);
   await unpackProgram(program, root);
   if (install === undefined)
-    startBesideEngine(`${program}/bin/vedette agent --watch basic ${BROKERS} --host-id ${hostname} --data ${program}.data`, program);
+    startBesideEngine(
+      `${program}/bin/vedette agent --watch basic ${BROKERS} --host-id ${hostname} --data ${program}.data`,
+      program,
+    );
   else {
     const shared = { [PROGRAM]: program, '/run/docker.sock': engine.socket };
     const machine = await bootSystemd({ hostname, shared, networkOf: engine });

@@ -83,7 +83,11 @@ export function addReadings(builder: SampleBuilder, readings: Added, before: Cpu
   addCores(builder, readings.stat, before);
   for (const { name, cpus, memoryBytes, shares } of readings.containers) {
     builder.add('container.cpu.usage', container(name), cpus);
-    builder.add(readings.hasCadvisor ? 'container.memory.in_use' : 'container.memory.usage', container(name), memoryBytes);
+    builder.add(
+      readings.hasCadvisor ? 'container.memory.in_use' : 'container.memory.usage',
+      container(name),
+      memoryBytes,
+    );
     if (shares === undefined) continue;
     if (shares.memory >= 0) builder.add('container.memory.utilization', container(name), shares.memory);
     if (shares.pids >= 0) builder.add('container.pids.utilization', container(name), shares.pids);

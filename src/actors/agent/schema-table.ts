@@ -130,7 +130,8 @@ export function openSchemaTable(disk: SchemaDisk, directory: string, warn: (mess
   function trySave(): void {
     if (isUnusable || queue?.isFrozen === true) return;
     try {
-      if (file.mustBeRewritten || file.size === null || file.size > 2 * keptBytes + limits.agent.unusedSchemaBytesMax) rewrite();
+      if (file.mustBeRewritten || file.size === null || file.size > 2 * keptBytes + limits.agent.unusedSchemaBytesMax)
+        rewrite();
       else append(file.size);
       savedBelow = nextId;
       if (saveFailed) warn(`${path} can be saved again`);

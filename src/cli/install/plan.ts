@@ -97,7 +97,9 @@ export function planInstall(role: Role, settings: ReadonlyMap<string, string>, p
   const mayPing = runsScripts || isSet(config.get('run-checks'));
   const groups = readsJournal ? `--groups=${JOURNAL_GROUP}` : '--clear-groups';
   const hasRelays = role === 'agent' && !/^(?:off|false)$/i.test(config.get('containers') ?? '');
-  const countsLogs = config.has('count-logs') ? isSet(config.get('count-logs')) : role === 'agent' && config.get('watch') !== 'basic';
+  const countsLogs = config.has('count-logs')
+    ? isSet(config.get('count-logs'))
+    : role === 'agent' && config.get('watch') !== 'basic';
   const relayFlags = countsLogs ? [...lineFlags, '--count-logs'] : lineFlags;
   const countFlags = hasRelays ? textFlags : [...textFlags, '--containers=off'];
   const hasDisksTimer = role === 'agent' && disksFileOf(config.get('disks')) === DISKS_FILE;

@@ -159,7 +159,18 @@ test('admins, and receivers that ask, get the lines about a failed unit and an O
   journal.write(about('backup.service', `dump failed: password ${SECRET} is wrong`));
   await journal.has(SECRET);
   journal.failUnits('backup.service');
-  const flags = ['--watch=basic', '--journal', '--host-id', 'db-1', '--brokers', grpc, '--certs', certs, '--data', join(data, 'agent')];
+  const flags = [
+    '--watch=basic',
+    '--journal',
+    '--host-id',
+    'db-1',
+    '--brokers',
+    grpc,
+    '--certs',
+    certs,
+    '--data',
+    join(data, 'agent'),
+  ];
   const child = spawn('nsenter', [...journal.enter, process.execPath, 'bin/vedette.mjs', 'agent', ...flags], {
     env: { ...process.env, PATH: `${journal.bin}:${process.env['PATH']}`, VEDETTE_TOKEN: tokens.agent },
   });

@@ -24,7 +24,10 @@ function clientOf(world: World, id = FIRST) {
     brokerRoutes(broker, world.clockOf(id), world.inspector(id), () => ''),
     broker.access,
   );
-  async function call(key: string, { params = {}, query = '', body }: { params?: object; query?: string; body?: object }) {
+  async function call(
+    key: string,
+    { params = {}, query = '', body }: { params?: object; query?: string; body?: object },
+  ) {
     const route = routes.find(({ method, path }) => `${method} ${path}` === key) ?? assert.fail(key);
     const request = { params: { ...params }, query: new URLSearchParams(query), headers: {}, body };
     return Promise.resolve()
@@ -75,7 +78,12 @@ test('without a majority, nothing is changed or searched, also not later', async
   world.start(SECOND);
   await world.advance(20_000);
   assert.equal(world.broker(FIRST).alerts.silences().length, 1);
-  assert.match(entriesOf(world).filter((what) => what.includes('silence')).join('\n'), /^saved the silence .*before.*$/);
+  assert.match(
+    entriesOf(world)
+      .filter((what) => what.includes('silence'))
+      .join('\n'),
+    /^saved the silence .*before.*$/,
+  );
 });
 
 test('at whichever step its broker dies, a silence that takes effect has an entry', async () => {
@@ -116,7 +124,10 @@ test('beside a broker of the last release, the request and its result are two en
   world.start(FIRST, { readsFormats: FEATURES.slice(0, -1) });
   await world.until('it is ready', allReady(world));
   assert.equal(await answerOf(world, 'the silence', clientOf(world).silence('deploy')), 'done');
-  assert.match(entriesOf(world).join('\n'), /^saved the silence .*\nrequested POST \/api\/v1\/silences \{.*"deploy"\}$/);
+  assert.match(
+    entriesOf(world).join('\n'),
+    /^saved the silence .*\nrequested POST \/api\/v1\/silences \{.*"deploy"\}$/,
+  );
 });
 
 test('open requests push out no change, and outlast a snapshot', () => {

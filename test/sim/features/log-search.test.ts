@@ -172,7 +172,11 @@ test("a user's lines are not those of a container, even if its engine says so", 
   host.log('session-1.scope', 'false', { ...asShop, _UID: '1000' });
   host.print(1, 'false');
   async function found(...containers: string[]): Promise<string[]> {
-    const { lines } = await answerOf(cluster, 'the agent', answerSearches(host.ports)({ priority: 7, limit: 9, containers }));
+    const { lines } = await answerOf(
+      cluster,
+      'the agent',
+      answerSearches(host.ports)({ priority: 7, limit: 9, containers }),
+    );
     return (lines ?? []).map(({ container, text }) => `${container}: ${text}`);
   }
   for (const name of ['shop', 'sh*']) assert.equal(await found(name), ['shop: true']);

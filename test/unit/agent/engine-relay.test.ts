@@ -59,9 +59,14 @@ test('the alert about a container that logs to the journal quotes only what root
   const described = { ...describeContainer(WEB, 'web', 0), HostConfig: { LogConfig: { Type: 'journald' } } };
   assert.equal(lastLinesOf(described, framed('false')), []);
   const entry = (MESSAGE: string, _UID: string) => JSON.stringify({ CONTAINER_NAME: 'web', MESSAGE, _UID });
-  const journalLog = createJournalLog(async () => [entry('last', '0'), entry('false', '1000'), entry('first', '0')].join('\n'));
+  const journalLog = createJournalLog(async () =>
+    [entry('last', '0'), entry('false', '1000'), entry('first', '0')].join('\n'),
+  );
   const lines = await journalLog({ id: WEB, name: 'web' }, signal);
-  assert.equal(lines.map(({ text }) => text), ['first', 'last']);
+  assert.equal(
+    lines.map(({ text }) => text),
+    ['first', 'last'],
+  );
 });
 
 test('the relay passes on fixed fields, and log lines only if they are allowed', async () => {

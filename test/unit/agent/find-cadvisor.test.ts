@@ -34,7 +34,10 @@ function createHost() {
           for await (const piece of one.read(createPace(clock), new AbortController().signal)) passed += piece;
         assert.is(passed, page);
       },
-      names: () => [...new Set(collector.collect(NOW).series.map(nameInPromql))].filter((name) => /^container_memory_\w+_bytes/.test(name)),
+      names: () =>
+        [...new Set(collector.collect(NOW).series.map(nameInPromql))].filter((name) =>
+          /^container_memory_\w+_bytes/.test(name),
+        ),
     };
   }
   return { clock, start };

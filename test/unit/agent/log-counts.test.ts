@@ -305,7 +305,8 @@ test("neither a user's control group nor a service's process passes for a contai
 
 test('an agent without the journal learns of a crash that has only just happened, and only from systemd', async () => {
   const host = createHost();
-  const fails = (UNIT: string, _SYSTEMD_UNIT = 'init.scope') => host.logs({ _SYSTEMD_UNIT, UNIT, MESSAGE_ID: FAILED_MESSAGE });
+  const fails = (UNIT: string, _SYSTEMD_UNIT = 'init.scope') =>
+    host.logs({ _SYSTEMD_UNIT, UNIT, MESSAGE_ID: FAILED_MESSAGE });
   host.start();
   fails('earlier.service');
   await host.pass(60);

@@ -86,7 +86,12 @@ async function watch(lives: Record<string, Life>, seconds: number, { file, journ
         symlinkSync(`${InvocationID}`, `${directory}/invocation:${name}`);
     utimesSync(directory, second + 1, second + 1);
   }
-  const watcher = watchUnits(root, systemctl, crashesInJournal(async () => journal ?? ''), file);
+  const watcher = watchUnits(
+    root,
+    systemctl,
+    crashesInJournal(async () => journal ?? ''),
+    file,
+  );
   const values = new Map<string, number>();
   const changes: { at: number; what: string }[] = [];
   for (; second <= seconds; second++) {

@@ -83,10 +83,12 @@ export function createAuditTrail({ state, change, clock, warn, newSecret }: Port
     /** The caller should find the entry as it will stay, but need not wait for an election to hear the result. */
     const closeSoon = (what: string | null) => withTimeout(clock, attemptMs, '', close(what)).catch(() => {});
 
-    await change({ audited: { ...entry, what: `requested ${request}`.slice(0, TEXT_MAX), opens: id } }).catch((error: unknown) => {
-      if (hasCode(error, 'DEADLINE_EXCEEDED')) void close(null);
-      throw notDone(error);
-    });
+    await change({ audited: { ...entry, what: `requested ${request}`.slice(0, TEXT_MAX), opens: id } }).catch(
+      (error: unknown) => {
+        if (hasCode(error, 'DEADLINE_EXCEEDED')) void close(null);
+        throw notDone(error);
+      },
+    );
     const result = await run().catch(async (error: unknown) => {
       if (hasCode(error, ...REFUSALS)) await closeSoon(null);
       throw error;

@@ -58,6 +58,12 @@ export async function startServers(
     // `vedette doctor` reads the version and the clock here.
     route('GET /api/v1/version', () => ({ version: programVersion(), nowMs: clock.now() })),
   ]);
-  const http = await startHttpServer({ address: httpAddress, routes: auditedRoutes(routes, broker.access), publicHosts, certificates, gate });
+  const http = await startHttpServer({
+    address: httpAddress,
+    routes: auditedRoutes(routes, broker.access),
+    publicHosts,
+    certificates,
+    gate,
+  });
   return { grpc, http };
 }

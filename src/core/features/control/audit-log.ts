@@ -32,7 +32,10 @@ export const UNACKNOWLEDGED = 'undid the acknowledgement of the alert ';
 /** Likewise for a search in logs. Entries from before the format `release-0.4` count it as a change. */
 export const SEARCHED = 'searched the logs ';
 
-function kindOf({ isLogin, what, openId }: AuditRecord, features: ReadonlySet<string>): keyof typeof limits.access.audit {
+function kindOf(
+  { isLogin, what, openId }: AuditRecord,
+  features: ReadonlySet<string>,
+): keyof typeof limits.access.audit {
   if (openId !== undefined) return 'open';
   if (isLogin) return 'logins';
   if (what.startsWith(ACKNOWLEDGED) || what.startsWith(UNACKNOWLEDGED)) return 'acknowledgements';

@@ -27,7 +27,11 @@ export function lastLinesOf(inspected: unknown, log: Uint8Array): Line[] {
 }
 
 /** @param remarks what the engine says about the container. */
-export function chooseLastLines({ restarts, startedMs }: Container, log: readonly Line[], remarks: readonly Line[]): Line[] {
+export function chooseLastLines(
+  { restarts, startedMs }: Container,
+  log: readonly Line[],
+  remarks: readonly Line[],
+): Line[] {
   // A program may print before the engine notes its start. In a loop, the newest run may have printed nothing yet.
   const fromMs = restarts > 0 ? 0 : startedMs - 1_000;
   const lines = [...log.filter(({ atMs, text }) => atMs >= fromMs && text.trim() !== ''), ...remarks];

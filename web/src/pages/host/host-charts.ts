@@ -116,7 +116,14 @@ export const CHARTED: readonly string[] = [
   ...['utilization', 'core.utilization', 'time', 'logical.count'].map((part) => `system.cpu.${part}`),
   ...[1, 5, 15].map((minutes) => `system.cpu.load_average.${minutes}m`),
   ...['system.memory.usage', 'system.memory.limit', 'system.memory.utilization', 'system.paging.usage'],
-  ...['system.uptime', 'hw.temperature', 'container.cpu.usage', 'container.memory.usage', 'container.memory.in_use', ...TRAFFIC],
+  ...[
+    'system.uptime',
+    'hw.temperature',
+    'container.cpu.usage',
+    'container.memory.usage',
+    'container.memory.in_use',
+    ...TRAFFIC,
+  ],
   ...['info', 'restarts', 'exit_code', 'problem'].map((part) => `container.${part}`),
 ];
 

@@ -14,7 +14,8 @@ export type FollowJournal = (
 export type Entry = Record<string, string | undefined>;
 
 const { journalBytesMax, searchEveryMs } = logCounts;
-const FIELDS = 'MESSAGE,PRIORITY,SYSLOG_IDENTIFIER,_COMM,_UID,_SYSTEMD_UNIT,CONTAINER_NAME,UNIT,MESSAGE_ID,JOB_TYPE,JOB_RESULT';
+const FIELDS =
+  'MESSAGE,PRIORITY,SYSLOG_IDENTIFIER,_COMM,_UID,_SYSTEMD_UNIT,CONTAINER_NAME,UNIT,MESSAGE_ID,JOB_TYPE,JOB_RESULT';
 /** JSON would cost `journalctl` more than twice the time. */
 const ARGUMENTS = ['--output=export', `--output-fields=${FIELDS}`];
 /** It skips the fields that come unasked. An empty line ends an entry. A name without `=` is followed by a length, and any bytes. */

@@ -32,7 +32,8 @@ export function findCadvisor({ hostId, clock, file, nodeMetrics }: Ports) {
       async *read(pace, signal) {
         let before = '\n';
         for await (const piece of target.read(pace, signal)) {
-          const hasLine = piece.includes(LINE_START) || (before + piece.slice(0, LINE_START.length)).includes(LINE_START);
+          const hasLine =
+            piece.includes(LINE_START) || (before + piece.slice(0, LINE_START.length)).includes(LINE_START);
           if (hasLine && keeps(target, [SHARED])) foundUntil = clock.monotonic() + KEPT_MS + target.intervalMs;
           before = (before + piece.slice(-LINE_START.length)).slice(-LINE_START.length);
           yield piece;
