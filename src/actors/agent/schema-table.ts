@@ -44,6 +44,8 @@ interface Entry {
   before: Entry | null;
 }
 
+const { unusedSchemaBytesMax } = limits.agent;
+
 /** A record that is no row becomes a row with the id 0, which no schema has. */
 export function decodeRow(record: Uint8Array): vedette.v1.QueuedRow {
   try {
@@ -130,8 +132,7 @@ export function openSchemaTable(disk: SchemaDisk, directory: string, warn: (mess
   function trySave(): void {
     if (isUnusable || queue?.isFrozen === true) return;
     try {
-      if (file.mustBeRewritten || file.size === null || file.size > 2 * keptBytes + limits.agent.unusedSchemaBytesMax)
-        rewrite();
+      if (file.mustBeRewritten || file.size === null || file.size > 2 * keptBytes + unusedSchemaBytesMax) rewrite();
       else append(file.size);
       savedBelow = nextId;
       if (saveFailed) warn(`${path} can be saved again`);

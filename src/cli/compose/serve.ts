@@ -147,6 +147,8 @@ async function runServe(values: Values): Promise<number> {
   protectData(data);
   mkdirSync(data, { recursive: true });
   await renewCertificates(settings);
+  // The agent sees only this container, which has neither services nor logs.
+  process.env['VEDETTE_WATCH'] ??= 'basic';
   // People send this signal after an edit. The files are read every few seconds anyway.
   reloadOnHangUp(() => {});
   const clock = createRealClock();

@@ -7,7 +7,8 @@ import { type CounterFile, counterFileAt } from '../../../actors/agent/watch/hos
 import { findCadvisor } from '../../../actors/agent/watch/node-metrics/find-cadvisor.ts';
 import { createProcCollector, type ProcCollectorPorts } from '../../../actors/agent/proc-collector.ts';
 import { openSchemaTable } from '../../../actors/agent/schema-table.ts';
-import { createAgent } from '../../../actors/agent/agent.ts';
+import { type AgentServices, createAgent } from '../../../actors/agent/agent.ts';
+import type { Collector } from '../../../actors/agent/collector.ts';
 import { crashesInJournal } from '../../../actors/agent/watch/units/crashes.ts';
 import type { Watcher } from '../../../actors/agent/watch/watcher.ts';
 import { createNodeDisk } from '../../../actors/base/stores/disk/node-disk.ts';
@@ -112,16 +113,12 @@ async function runAgent(values: Values): Promise<number> {
       hasPrograms,
       hasExporter,
       hasCadvisor,
-      unitsFile: fileOf('unit-problems'),
-      listenersFile: fileOf('listeners'),
+      ...filesOfCollector(fileOf),
       noteBackend: counts?.noteBackend,
       ...(tls && { tlsClient: tls.tlsClient, certificatesFile: fileOf('certificates') }),
       counterFile: counterFileAt(`${directory}/counters`, { mayWrite, warn, runtimeDirectory }),
     });
-    const all = found && {
-      ...found,
-      list: () => found.list()?.concat(counts?.unwatched() ?? [], collector.unwatched?.() ?? []) ?? null,
-    };
+    const all = found && alsoListing(found, [counts, collector]);
     const listed = isInstalledAs('agent', values) ? keepOwnList(directory, clock, all) : all;
     return createAgent({
       ...ports,
@@ -160,6 +157,20 @@ async function runAgent(values: Values): Promise<number> {
     });
   });
 }
+
+const filesOfCollector = (fileOf: (name: string) => CounterFile) => ({
+  unitsFile: fileOf('unit-problems'),
+  listenersFile: fileOf('listeners'),
+});
+
+/** Adds what these parts cannot watch to the list of services. */
+const alsoListing = <Services extends AgentServices>(
+  services: Services,
+  parts: readonly (Pick<Collector, 'unwatched'> | undefined)[],
+) => ({
+  ...services,
+  list: () => services.list()?.concat(parts.flatMap((part) => part?.unwatched?.() ?? [])) ?? null,
+});
 
 const createCollector = (directory: string, ports: ProcCollectorPorts) =>
   platform.isLinux ? createProcCollector(ports) : createNodeCollector({ ...ports, directory, availableMemory });

@@ -17,10 +17,15 @@ const HELP = `all stands for ${WATCHED_BY_ALL.map(({ flag, value }) => `--${flag
 /** It has no `default`, so that an installation stores either choice. */
 export const watchFlag: Flag = { value: 'all|basic', help: `${HELP} (default all, on Linux)` };
 
+/** @throws VedetteError INVALID_ARGUMENT */
+export function watchChoiceOf(values: Values): 'all' | 'basic' {
+  const choice = values.optional('watch') ?? (platform.isLinux ? 'all' : 'basic');
+  if (choice === 'all' || choice === 'basic') return choice;
+  throw invalidArgument('watch', `--watch must be all or basic, not ${JSON.stringify(choice)}`);
+}
+
 /** Returns the flags with the defaults that --watch gives them. @throws VedetteError INVALID_ARGUMENT */
 export function withWatched(values: Values): Values {
-  const choice = values.optional('watch') ?? (platform.isLinux ? 'all' : 'basic');
-  if (choice === 'basic') return values;
-  if (choice !== 'all') throw invalidArgument('watch', `--watch must be all or basic, not ${JSON.stringify(choice)}`);
+  if (watchChoiceOf(values) === 'basic') return values;
   return withDefaults(values, Object.fromEntries(WATCHED_BY_ALL.map(({ flag, value }) => [flag, value])));
 }

@@ -15,6 +15,7 @@ import { localUsersOf } from '../../common/process/local-users.ts';
 import { reportsPrograms, scrapeTargets } from '../agent/flags.ts';
 import { allowedLogs } from '../agent/logs.ts';
 import { passServices } from '../agent/services.ts';
+import { watchChoiceOf } from '../agent/watch.ts';
 import { departedFounders } from './up-members.ts';
 import type { OwnRedis } from './up-redis.ts';
 
@@ -69,7 +70,9 @@ function passEnvironment(values: Values, redis: OwnRedis | null): void {
 const passWatching = (values: Values): string[] => [
   ...(isOn(values, 'annotate') ? [] : ['--annotate=off']),
   ...allowedLogs(values).map((pattern) => `--logs=${pattern}`),
-  ...['journal', 'connections'].flatMap((flag) => (values.switch(flag) ? `--${flag}` : [])),
+  ...(values.switch('journal') ? ['--journal'] : []),
+  ...(values.isSet('watch') ? [`--watch=${watchChoiceOf(values)}`] : []),
+  ...(values.isSet('connections') ? [`--connections=${values.switch('connections') ? 'on' : 'off'}`] : []),
 ];
 
 /** @throws VedetteError INVALID_ARGUMENT that names the flag. */

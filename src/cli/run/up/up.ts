@@ -28,6 +28,7 @@ import { annotateFlag } from '../agent/host-changes.ts';
 import { logsFlag } from '../agent/logs.ts';
 import { passScrapeConfig, scrapeConfigFlags } from '../agent/scrape-config.ts';
 import { serviceFlags } from '../agent/services.ts';
+import { watchFlag } from '../agent/watch.ts';
 import { parquetFlag, passParquet } from '../broker/parquet-flag.ts';
 import { passRemoteWrite, remoteWriteFlags } from '../broker/remote-write.ts';
 import { ownProgram } from './children.ts';
@@ -56,6 +57,7 @@ export const upCommand: Command = {
     storage: storageFlag,
     redis: { help: 'start the installed redis-server or valkey-server, and copy the rows to it' },
     ...remoteWriteFlags,
+    watch: watchFlag,
     ...serviceFlags,
     scrape: scrapeFlag,
     ...scrapeHttpFlags,
