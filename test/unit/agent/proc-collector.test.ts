@@ -50,6 +50,7 @@ test('all documented metrics are reported, with their units, kinds and labels, e
     'problem',
     'engine.ok',
     'swarm.watched',
+    'memory.in_use',
   ];
   rare.push(...ofContainers.map((name) => `container.${name}`));
   assert.equal(
