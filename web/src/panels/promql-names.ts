@@ -18,14 +18,14 @@ const AGENTS = [
   ],
   [/^(?:log\.lines\.\w+|site\.requests)$/, '_total'],
   [/(?:^site\.problem|utilization|progress|load_average\.\w+)$/, '_ratio'],
-  [/(?:memory|paging|filesystem)\.(?:usage|limit|linux\.available|zfs\.arc)$/, '_bytes'],
+  [/(?:memory|paging|filesystem)\.(?:usage|in_use|limit|linux\.available|zfs\.arc)$/, '_bytes'],
   [/(?:uptime|duration|remaining|listen\.wait|problem\.age)$/, '_seconds'],
   [/temperature$/, '_celsius'],
 ] as const;
 
 /** The Collector has other metrics of containers and processes. */
 const OF_CONTAINERS =
-  /^container\.(?:(?:memory|pids)\.utilization|info|restarts|exit_code|problem|engine\.ok|swarm\.watched)$/;
+  /^container\.(?:(?:memory|pids)\.utilization|memory\.in_use|info|restarts|exit_code|problem|engine\.ok|swarm\.watched)$/;
 const OF_PROCESSES =
   /^(?:(?:container|process)\.(?:cpu\.usage|memory\.usage|disk\.io)|process\.(?:limit\.utilization|stuck))$/;
 const OF_LOGS = /^log\.(?:matches|patterns\.ok|failing(?:\.part)?|counts\.(?:ok|stopped)|lines\.(?:read|skipped))$/;
