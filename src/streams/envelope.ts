@@ -24,6 +24,17 @@ export interface RaftEnvelope {
   readonly entries: readonly CarriedEntry[];
 }
 
+/** How far a broker's log has come (actors/base/stores/log/runs.ts). */
+export interface LogMark {
+  /** The number and the random id of a run of the log. */
+  readonly run: number;
+  readonly id: number;
+  /** The number of batches that were durable in that run. */
+  readonly batches: number;
+  /** The groups in which the log was intact. */
+  readonly groups: readonly GroupId[];
+}
+
 /** The first message in each direction. */
 export interface PeerHello {
   readonly kind: 'hello';
@@ -42,6 +53,8 @@ export interface PeerHello {
   readonly membersIndex: LogIndex;
   /** A random id of the process. */
   readonly runId: string;
+  /** What the sender remembers of the receiver's log (actors/cluster/peers/old-copies.ts). */
+  readonly marks?: readonly LogMark[];
   /** Missing in the hello of release 0.1.0. */
   readonly features?: BrokerFeatures;
 }
@@ -163,6 +176,8 @@ export interface BrokerHeartbeat {
   readonly isUnfit?: boolean | undefined;
   /** The sender's next heartbeat or pulse may come this much later than usual. */
   readonly restMs?: Millis | undefined;
+  /** The mark of the sender's log, if it has changed. */
+  readonly mark?: LogMark | undefined;
   /**
    * The newest heartbeat from the receiver; null if there was none. `refused` has the groups in which the sender does not follow the
    * receiver.

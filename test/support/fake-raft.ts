@@ -61,6 +61,7 @@ export function createFakeRaft(id: GroupId, members: readonly BrokerId[], machin
     changeMembership() {},
     transfer() {},
     trust() {},
+    distrust() {},
     compact() {},
     stop() {
       for (const { done } of proposed.splice(0)) done({ outcome: 'unknown', message: 'stopped' });

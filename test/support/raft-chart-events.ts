@@ -119,6 +119,7 @@ function localEvents(context: RaftContext): UntimedEvent[] {
     { type: 'transfer', to: STRANGER },
     { type: 'membership.left' },
     { type: 'trusted' },
+    { type: 'distrusted' },
     { type: 'measured', conditions: { roundTripMs: 600, writeMs: 100, isFull: true } },
     { type: 'beat' },
     { type: 'beat', pausedMs: 1, diskPendingMs: DEFAULTS.diskTimeoutMs + 1 } as UntimedEvent,

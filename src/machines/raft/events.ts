@@ -63,6 +63,8 @@ export type RaftEvent = Timed &
       }
     /** The group is new and has never acknowledged anything, so this member's disk cannot have lost anything (repair.ts). */
     | { readonly type: 'trusted' }
+    /** Another broker knows that this member's disk is an old copy (repair.ts). */
+    | { readonly type: 'distrusted' }
     /** The links or the disk have become slower or faster, or the disk has filled up or has space again. */
     | { readonly type: 'measured'; readonly conditions: Conditions }
     /** Transfer leadership. */

@@ -12,8 +12,9 @@
 //     ◀── vouchReply: run ───────────────────────┤ follower
 //   its replies count again
 //
-// A member usually learns of its loss from its own disk, when it starts. If the disk shows none, a leader's heartbeat may (`revealsLoss`).
-// That comes too late for votes that the member has given since it started: the proof below does not cover those.
+// A member usually learns of its loss from its own disk, when it starts. An old copy of a disk shows none, so the member learns of
+// that from another broker's hello (`distrusted`; actors/cluster/peers/old-copies.ts), or else from a leader's heartbeat (`revealsLoss`).
+// The proof below does not cover votes that the member has given before it learned of the loss.
 //
 // `run` is the `runId` of the member's process, which changes at each restart.
 //
@@ -82,6 +83,11 @@ export function revealsLoss({ term, commit, log }: RaftContext, heartbeat: Heart
 export const becomeUncertain: Decision = () => ({
   changes: { intact: false },
   effects: [{ type: 'markUncertain', params: {} }],
+});
+
+/** The sender of the event records the loss, also for the groups that do not run. A leader gives up. */
+export const distrustStorage: Decision = ({ self, leader }) => ({
+  changes: { intact: false, leader: leader === self ? null : leader },
 });
 
 /**

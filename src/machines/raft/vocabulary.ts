@@ -138,6 +138,7 @@ const byAction = {
   refuseChangeNotLeader: refuseChangeNotLeader,
   becomeIntact: repair.becomeIntact,
   becomeUncertain: repair.becomeUncertain,
+  distrustStorage: repair.distrustStorage,
   trustStorage: repair.trustStorage,
   confirmIntact: repair.confirmIntact,
   beginTransfer: transferring.beginTransfer,

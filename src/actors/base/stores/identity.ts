@@ -16,7 +16,7 @@ import { type Feature, isFeature } from '../../../core/features/control/features
 import { describeError, failedPrecondition, VedetteError } from '../../../core/base/errors.ts';
 import type { BrokerId, ClusterId, LogIndex } from '../../../core/base/ids.ts';
 import { isObject } from '../../../core/base/is-object.ts';
-import { type Disk, isUnwritable } from './disk/disk.ts';
+import { type Disk, isUnwritable, replaceFile } from './disk/disk.ts';
 import { holdsLog } from './log/segment-files.ts';
 
 /** The settings a cluster is founded with. They are the same on every broker and never change. */
@@ -245,18 +245,7 @@ export function openIdentity(
 }
 
 export function saveIdentity(disk: Disk, directory: string, identity: Identity): void {
-  const text = `${JSON.stringify(storedFrom(identity), null, 2)}\n`;
-  const newPath = `${pathIn(directory)}.new`;
-  if (disk.exists(newPath)) disk.remove(newPath);
-  const file = disk.open(newPath, 'create');
-  try {
-    file.writeSync(new TextEncoder().encode(text), 0);
-    file.syncSync();
-  } finally {
-    file.close();
-  }
-  disk.rename(newPath, pathIn(directory));
-  disk.syncDirectory(directory);
+  replaceFile(disk, pathIn(directory), `${JSON.stringify(storedFrom(identity), null, 2)}\n`);
 }
 
 const unfit = (message: string): VedetteError => failedPrecondition('data', message);

@@ -31,6 +31,11 @@ import { createRefusals } from './refusals.ts';
 
 const { tickMs, helloTimeoutMs, pendingStreamsMax, brokersMax } = limits.peers;
 
+function helloTo(peer: BrokerId, { hello, oldCopies }: PeersPorts): PeerHello {
+  const marks = oldCopies?.marksOf(peer) ?? [];
+  return { kind: 'hello', protocol: PEER_PROTOCOL, ...hello(), ...(marks.length > 0 && { marks }) };
+}
+
 export function createPeers(ports: PeersPorts): Peers {
   const { self, clock, transport, warn } = ports;
   let { members } = ports;
@@ -44,17 +49,17 @@ export function createPeers(ports: PeersPorts): Peers {
 
   const raft = createOutbox<RaftEnvelope>(clock, entryBytes, (to, envelopes) => send(to, { kind: 'raft', envelopes }));
   const rpc = createOutbox<RpcMessage>(clock, rowBytes, (to, messages) => send(to, { kind: 'rpc', messages }));
-  const hello = (): PeerHello => ({ kind: 'hello', protocol: PEER_PROTOCOL, ...ports.hello() });
 
   const createLink = (id: BrokerId, grpcAddress: string): PeerLink =>
     createPeerLink({
       ...ports,
       id,
       grpcAddress,
-      hello,
+      hello: () => helloTo(id, ports),
       members: () => members,
-      welcomed({ features }) {
+      welcomed({ features, marks = [] }) {
         refusals.welcomed(id);
+        ports.oldCopies?.check(id, marks);
         ports.heardOfFeatures?.(features?.enabled ?? []);
       },
       refused(refusalReason) {
@@ -83,8 +88,8 @@ export function createPeers(ports: PeersPorts): Peers {
 
   function refusalForCaller(greeting: PeerHello): RefusalReason | null {
     const link = links.get(greeting.broker);
-    const connected = link?.connected() ?? null;
-    const refusalReason = refusalFor(greeting, { mine: hello(), members, dialled: null, connected });
+    const mine = helloTo(greeting.broker, ports);
+    const refusalReason = refusalFor(greeting, { mine, members, dialled: null, connected: link?.connected() ?? null });
     if (refusalReason !== null || link !== undefined || links.size < brokersMax) return refusalReason;
     return { code: 'RESOURCE_EXHAUSTED', reason: `${self} already has links to ${links.size} brokers` };
   }

@@ -6,6 +6,7 @@ import type { BrokerId, ClusterId } from '../../../core/base/ids.ts';
 import type { PeerHello, PeerMessage, RaftEnvelope, RpcMessage } from '../../../streams/envelope.ts';
 import type { Wire } from '../../../streams/wire.ts';
 import type { ActorPorts } from '../../../streams/actor-ports.ts';
+import type { OldCopies } from './old-copies.ts';
 
 export interface PeerView {
   readonly id: BrokerId;
@@ -57,6 +58,7 @@ export interface PeersPorts extends ActorPorts {
   readonly warn: (message: string) => void;
   /** Called with the features that an accepted hello names as on, before any later message of that peer. */
   readonly heardOfFeatures?: (enabled: readonly string[]) => void;
+  readonly oldCopies?: Pick<OldCopies, 'marksOf' | 'check'>;
   /** The others refuse this broker (refusals.ts): it was removed, or it never belonged to this cluster. */
   readonly refused: (error: VedetteError, isRemoved: boolean) => void;
 }

@@ -13,6 +13,7 @@ import { createRaftGroup } from '../raft/create-raft-group.ts';
 import type { SnapshotPorts } from '../raft/snapshots/group-snapshots.ts';
 import type { LogStore } from '../../base/stores/log/log-store.ts';
 import { type BrokerHeartbeatsPorts, createBrokerHeartbeats, type Fitness } from './broker-heartbeats.ts';
+import type { OldCopies } from './old-copies.ts';
 import type { FromPeer } from './peer-messages.ts';
 import type { ActorPorts } from '../../../streams/actor-ports.ts';
 
@@ -43,6 +44,7 @@ export interface RaftGroupsPorts extends ActorPorts {
   readonly sendHeartbeat: (to: BrokerId, heartbeat: BrokerHeartbeat) => void;
   readonly peerCount?: BrokerHeartbeatsPorts['peerCount'];
   readonly patienceMs?: BrokerHeartbeatsPorts['patienceMs'];
+  readonly oldCopies?: OldCopies;
   readonly options: RaftGroupOptions;
   readonly snapshots?: SnapshotPorts;
   readonly warn?: (message: string) => void;
@@ -85,8 +87,19 @@ function inspectorViews({ inspector, clock }: RaftGroupsPorts) {
   return { showMessage, showHeartbeat };
 }
 
+const ELECTING: ReadonlySet<RaftMessage['type']> = new Set(['preVote', 'preVoteReply', 'vote', 'voteReply']);
+
+function receiveEnvelopes({ batches, oldCopies }: RaftGroupsPorts, receive: (envelope: RaftEnvelope) => void) {
+  return consume(batches, ({ from, message: { envelopes } }) => {
+    for (const envelope of envelopes) {
+      const { message } = envelope;
+      if (message.from === from && !(ELECTING.has(message.type) && oldCopies?.awaitsHellos())) receive(envelope);
+    }
+  });
+}
+
 export function createRaftGroups(ports: RaftGroupsPorts): RaftGroups {
-  const { self, clock, random, log, inspector, options, failed } = ports;
+  const { self, clock, random, log, inspector, options, oldCopies, failed } = ports;
   const groups = new Map<GroupId, RaftGroup>();
   /** The number of times that this broker has created a member of each group. Each member gets its own random numbers. */
   const creations = new Map<GroupId, number>();
@@ -105,21 +118,19 @@ export function createRaftGroups(ports: RaftGroupsPorts): RaftGroups {
     patienceMs: ports.patienceMs,
     send(to, heartbeat) {
       showHeartbeat('sent', self, to, heartbeat);
-      ports.sendHeartbeat(to, heartbeat);
+      ports.sendHeartbeat(to, oldCopies?.withMark(to, heartbeat) ?? heartbeat);
     },
   });
 
   const envelopes = new Channel<RaftEnvelope>();
   const byGroup = routeBy(envelopes, ({ group }) => group);
-  const receiving = consume(ports.batches, ({ from, message }) => {
-    for (const envelope of message.envelopes) {
-      if (envelope.message.from !== from) continue;
-      showMessage('arrived', envelope);
-      envelopes.next(envelope);
-    }
+  const receiving = receiveEnvelopes(ports, (envelope) => {
+    showMessage('arrived', envelope);
+    envelopes.next(envelope);
   });
   const heard = consume(ports.heartbeats, ({ from, message }) => {
     showHeartbeat('arrived', from, self, message);
+    if (message.mark !== undefined) oldCopies?.remember(from, message.mark);
     heartbeats.receive(from, message);
   });
   receiving.add(heard);
@@ -161,10 +172,12 @@ export function createRaftGroups(ports: RaftGroupsPorts): RaftGroups {
       byGroup.close(group);
     },
     peerOpened(peer) {
+      oldCopies?.opened(peer);
       heartbeats.opened(peer);
       for (const group of groups.values()) group.peerOpened(peer);
     },
     peerClosed(peer) {
+      oldCopies?.closed(peer);
       heartbeats.closed(peer);
       for (const group of groups.values()) group.peerClosed(peer);
     },

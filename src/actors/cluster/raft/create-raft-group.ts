@@ -10,7 +10,7 @@
 // the messages; then the committed entries are applied.
 import { BehaviorSubject } from 'rxjs';
 import { unavailable, type VedetteError } from '../../../core/base/errors.ts';
-import type { BrokerId } from '../../../core/base/ids.ts';
+import type { BrokerId, GroupId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { replySlackMs } from '../../../machines/raft/conditions.ts';
 import type { RaftEffect } from '../../../machines/raft/effects.ts';
@@ -52,6 +52,9 @@ const REPLIES: ReadonlySet<RaftMessage['type']> = new Set([
   'heartbeatReply',
   'vouchReply',
 ]);
+
+const notLeading = (group: GroupId, leader: BrokerId | null): VedetteError =>
+  unavailable(leader === null ? `${group} has no leader at the moment` : `${leader} leads ${group}`);
 
 /**
  * Starts this member from its newest snapshot and its log. Entries after the snapshot are applied again once they are known to be
@@ -127,7 +130,7 @@ export function createRaftGroup(ports: RaftGroupPorts): RaftGroup {
     snapshots: () => snapshots,
     context: () => context(),
     otherLeader,
-    notLeading,
+    notLeading: () => notLeading(group, otherLeader()),
     synced: (end) => send({ type: 'log.synced', ...end, at: clock.monotonic() }),
     wrote: measured.wrote,
     isStopped: () => stopped,
@@ -247,11 +250,6 @@ export function createRaftGroup(ports: RaftGroupPorts): RaftGroup {
     return leader === self ? null : leader;
   }
 
-  function notLeading(): VedetteError {
-    const leader = otherLeader();
-    return unavailable(leader === null ? `${group} has no leader at the moment` : `${leader} leads ${group}`);
-  }
-
   // ---------------------------------------------------------------- status
 
   /** Called after each step and each change of the state machine. Keeps the same object if nothing has changed. */
@@ -300,6 +298,7 @@ export function createRaftGroup(ports: RaftGroupPorts): RaftGroup {
       changes.open(timeoutMs, begin, done);
     },
     trust: () => send({ type: 'trusted', at: clock.monotonic() }),
+    distrust: () => send({ type: 'distrusted', at: clock.monotonic() }),
     transfer(to, done) {
       const begin = (): void => {
         if (stopped) return;

@@ -134,6 +134,8 @@ export interface RaftGroup {
   ): void;
   /** Declares that the group is new and has never acknowledged anything. So an empty directory is not a lost disk. */
   trust(): void;
+  /** Declares that the disk is an old copy. The member has no vote until it is repaired. The caller must record that in the log. */
+  distrust(): void;
   /**
    * Transfers leadership to another voter, if this member leads. A transfer to itself cancels the one in progress. Calls `done` once,
    * asynchronously.

@@ -1,7 +1,16 @@
 // Encodes the heartbeats between brokers. Lists are packed numbers, because a heartbeat is sent twenty times a second.
 import { groupFromNumber, groupNumber } from '../../../core/base/ids.ts';
 import type { vedette } from '../../../core/data/proto/proto.ts';
-import type { BrokerHeartbeat } from '../../../streams/envelope.ts';
+import type { BrokerHeartbeat, LogMark } from '../../../streams/envelope.ts';
+
+export const encodeMark = (mark: LogMark): vedette.v1.ILogMark => ({ ...mark, groups: mark.groups.map(groupNumber) });
+
+export const decodeMark = ({ run, id, batches, groups }: vedette.v1.ILogMark): LogMark => ({
+  run: run ?? 0,
+  id: id ?? 0,
+  batches: batches ?? 0,
+  groups: (groups ?? []).map(groupFromNumber),
+});
 
 export function encodeBrokerHeartbeat({
   runId,
@@ -12,6 +21,7 @@ export function encodeBrokerHeartbeat({
   isFull,
   isUnfit,
   restMs,
+  mark,
   ack,
 }: BrokerHeartbeat): vedette.v1.IBrokerHeartbeat {
   return {
@@ -25,6 +35,7 @@ export function encodeBrokerHeartbeat({
     ...(isFull === true ? { full: true } : {}),
     ...(isUnfit === true ? { unfit: true } : {}),
     ...(restMs ? { restMs } : {}),
+    ...(mark ? { mark: encodeMark(mark) } : {}),
     heard:
       ack === null
         ? null
@@ -39,7 +50,7 @@ export function encodeBrokerHeartbeat({
 }
 
 export function decodeBrokerHeartbeat(heartbeat: vedette.v1.IBrokerHeartbeat): BrokerHeartbeat {
-  const { session, seq, version, listed, groups, terms, commits, full, unfit, restMs, heard } = heartbeat;
+  const { session, seq, version, listed, groups, terms, commits, full, unfit, restMs, mark, heard } = heartbeat;
   return {
     kind: 'brokerHeartbeat',
     runId: session ?? 0,
@@ -53,6 +64,7 @@ export function decodeBrokerHeartbeat(heartbeat: vedette.v1.IBrokerHeartbeat): B
     ...(full === true ? { isFull: true } : {}),
     ...(unfit === true ? { isUnfit: true } : {}),
     ...(restMs ? { restMs } : {}),
+    ...(mark ? { mark: decodeMark(mark) } : {}),
     ack: heard
       ? {
           runId: heard.session ?? 0,

@@ -9,7 +9,7 @@ import { listFromProto, listToProto } from '../../../core/data/model/host-servic
 import type { RaftMessage, TermRun } from '../../../machines/raft/messages.ts';
 import type { HostHeartbeat, CarriedEntry, PeerMessage, RaftEnvelope } from '../../../streams/envelope.ts';
 import { decodeLeads, encodeLeads } from './leads-codec.ts';
-import { decodeBrokerHeartbeat, encodeBrokerHeartbeat } from './broker-heartbeat-codec.ts';
+import { decodeBrokerHeartbeat, decodeMark, encodeBrokerHeartbeat, encodeMark } from './broker-heartbeat-codec.ts';
 import { decodeRpc, encodeRpc } from './rpc-codec.ts';
 
 type Frame = vedette.v1.IPeerFrame;
@@ -21,9 +21,10 @@ const KINDS = ['noop', 'data', 'configuration'] as const;
 export function encodePeerMessage(message: PeerMessage): Frame {
   switch (message.kind) {
     case 'hello': {
-      const { kind: _, broker, cluster, membersIndex, features: own, ...rest } = message;
+      const { kind: _, broker, cluster, membersIndex, features: own, marks: seen = [], ...rest } = message;
       const features = own === undefined ? null : { ...own, readable: [...own.readable], enabled: [...own.enabled] };
-      return { hello: { ...rest, features, brokerId: broker, clusterId: cluster, membersAt: membersIndex } };
+      const marks = seen.map(encodeMark);
+      return { hello: { ...rest, features, marks, brokerId: broker, clusterId: cluster, membersAt: membersIndex } };
     }
     case 'refusal':
       return { refusal: { code: message.code, reason: message.reason } };
@@ -115,6 +116,7 @@ export function decodePeerMessage(
       zone: hello.zone ?? '',
       membersIndex: hello.membersAt ?? 0,
       runId: hello.runId ?? '',
+      ...(hello.marks?.length ? { marks: hello.marks.map(decodeMark) } : {}),
       ...(hello.features && {
         features: {
           readable: hello.features.readable ?? [],

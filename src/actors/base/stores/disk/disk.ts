@@ -71,6 +71,21 @@ export interface Disk {
   free(path: string): number;
 }
 
+/** Replaces a small file. It is durable when this returns, and a crash leaves either the old contents or the new ones. */
+export function replaceFile(disk: Disk, path: string, text: string): void {
+  const newPath = `${path}.new`;
+  if (disk.exists(newPath)) disk.remove(newPath);
+  const file = disk.open(newPath, 'create');
+  try {
+    file.writeSync(new TextEncoder().encode(text), 0);
+    file.syncSync();
+  } finally {
+    file.close();
+  }
+  disk.rename(newPath, path);
+  disk.syncDirectory(path.slice(0, path.lastIndexOf('/')));
+}
+
 /** Returns false if the change throws. */
 export function succeeds(change: () => void): boolean {
   try {

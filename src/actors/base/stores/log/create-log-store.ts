@@ -16,7 +16,7 @@
 //   5. Payloads are not copied on their way to the disk, except small ones. Callers must not change them after `write`.
 import { assert } from '../../../../core/base/assert.ts';
 import { describeError, VedetteError } from '../../../../core/base/errors.ts';
-import { groupFromNumber, groupNumber, type LogIndex } from '../../../../core/base/ids.ts';
+import { groupFromNumber, type GroupId, groupNumber, type LogIndex } from '../../../../core/base/ids.ts';
 import { type LogLimits, limits } from '../../../../core/base/limits.ts';
 import { type Crc32c, ALL_OTHER_GROUPS } from '../../../../core/data/raft-log/log-format.ts';
 import type { EntryHeader, LogRecord } from '../../../../core/data/raft-log/log-records.ts';
@@ -31,7 +31,8 @@ import { createDiskSpace } from './disk-space.ts';
 import { createEntryReader } from './entry-reader.ts';
 import { GroupIndex, recoveredOf, stateOf } from './group-index.ts';
 import { openFiles } from './opening.ts';
-import { createGroupIndexes, indexOf } from './replay.ts';
+import { createGroupIndexes, type GroupIndexes, indexOf } from './replay.ts';
+import { openRuns } from './runs.ts';
 import { createSegmentLater, discardSegment } from './segment-files.ts';
 import { createTailCache } from './tail-cache.ts';
 import { createWriteOrder } from './write-order.ts';
@@ -75,13 +76,9 @@ function openLocked(ports: LogStorePorts, lock: DiskLock): BrokerLog {
   const groups = createGroupIndexes();
   const newId = () => Uint8Array.from({ length: 16 }, () => random.integer(0, 255));
   const recovery = { groups, cache, crc32c, warn, isAlone };
-  const { segments, storeId, start, endMark } = openFiles(disk, directory, newId, recovery);
+  const { segments, storeId, start, endMark, found } = openFiles(disk, directory, newId, recovery);
   const recoveredGroups = new Map([...groups].map(([number, index]) => [number, recoveredOf(index)]));
-  const existingGroups = [...groups]
-    .filter(([, { view }]) => view.lastIndex > 0)
-    .map(([number]) => number)
-    .sort((a, b) => a - b)
-    .map(groupFromNumber);
+  const runs = openRuns({ disk, directory, random, groups, found, last: start.last.number });
   const order = createWriteOrder();
   const pendingWrites = createPendingWrites(crc32c);
 
@@ -102,7 +99,10 @@ function openLocked(ports: LogStorePorts, lock: DiskLock): BrokerLog {
           done(error, segment);
         });
       },
-      durable: endMark.write,
+      durable(batch) {
+        endMark.write(batch);
+        runs.synced(batch);
+      },
       began(segment) {
         segment.canBeginLog = segment.number > 1;
         cleaner.check();
@@ -189,7 +189,8 @@ function openLocked(ports: LogStorePorts, lock: DiskLock): BrokerLog {
     recovered: (group) =>
       recoveredGroups.get(groupNumber(group)) ??
       recoveredOf(new GroupIndex(recoveredGroups.get(ALL_OTHER_GROUPS)?.intact), true),
-    groups: existingGroups,
+    groups: withEntries(groups),
+    runs,
     write(write, synced) {
       const { group, hard, intact, compactTo, truncateAfter, forget, entries = [] } = write;
       const number = groupNumber(group);
@@ -200,10 +201,8 @@ function openLocked(ports: LogStorePorts, lock: DiskLock): BrokerLog {
       if (intact !== undefined) index.intact = intact;
       if (compactTo !== undefined) index.compactThrough(compactTo.index, compactTo.term);
       if (truncateAfter !== undefined) index.truncateAfter(truncateAfter);
-      if (forget === true) {
-        index.forget();
-        recoveredGroups.set(number, recoveredOf(index));
-      }
+      if (forget === true) index.forget();
+      if (forget === true || intact === false) recoveredGroups.set(number, recoveredOf(index));
       const headers = pendingWrites.headersOf(index, entries);
       let payloadBytes = 0;
       for (const { bytes } of headers) payloadBytes += bytes;
@@ -260,6 +259,13 @@ function openLocked(ports: LogStorePorts, lock: DiskLock): BrokerLog {
     },
   };
 }
+
+const withEntries = (groups: GroupIndexes): GroupId[] =>
+  [...groups]
+    .filter(([, { view }]) => view.lastIndex > 0)
+    .map(([number]) => number)
+    .sort((a, b) => a - b)
+    .map(groupFromNumber);
 
 function recordsOf(group: number, write: LogWrite, headers: readonly EntryHeader[]): LogRecord[] {
   const { hard, intact, compactTo, truncateAfter, forget, entries } = write;

@@ -2,6 +2,7 @@
 import type { GroupId, LogIndex, Millis, Term } from '../../../../core/base/ids.ts';
 import type { HardState } from '../../../../machines/raft/effects.ts';
 import type { TermRun } from '../../../../machines/raft/messages.ts';
+import type { LogRuns } from './runs.ts';
 
 export type EntryKind = 'noop' | 'data' | 'configuration';
 
@@ -39,7 +40,7 @@ export interface LogWrite {
 }
 
 /**
- * The state of a group when the log was opened, or after its last `forget`. A group without records is all zeros. It is intact, unless
+ * The state of a group when the log was opened, or after its last `forget` or `intact: false`. A group without records is all zeros. It is intact, unless
  * damage may have destroyed its records.
  */
 export interface RecoveredGroup {
@@ -95,4 +96,5 @@ export interface LogStore {
 export interface BrokerLog extends LogStore {
   /** The groups that had entries when the log was opened, in order. */
   readonly groups: readonly GroupId[];
+  readonly runs: LogRuns;
 }

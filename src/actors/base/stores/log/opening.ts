@@ -14,6 +14,8 @@ export interface OpenedLog {
   readonly storeId: Uint8Array;
   readonly start: BatchWriterStart;
   readonly endMark: EndMark;
+  /** The number of the last batch that was found. After damage, `start` continues far beyond it. */
+  readonly found: number;
 }
 
 /**
@@ -55,7 +57,8 @@ export function openFiles(disk: Disk, directory: string, newId: () => Uint8Array
       if (!isNoSpace(error)) throw error;
     }
     const bytes = [...segments.values()].reduce((sum, { file }) => sum + file.size(), 0) - segment.file.size() + end;
-    return { segments, storeId, endMark, start: { segment, last, end, bytes, states, needsSegment } };
+    const start = { segment, last, end, bytes, states, needsSegment };
+    return { segments, storeId, endMark, start, found: recovered.last.number };
   } catch (error) {
     for (const { file } of segments.values()) file.close();
     endMark.close();
