@@ -6,7 +6,6 @@ import { createRandom } from '../../src/streams/random.ts';
 import { createVirtualClock } from '../../src/streams/time/virtual-clock.ts';
 import { createLatency } from '../../scenarios/engine/sim/storage/latency.ts';
 import { createSimDisk } from '../../scenarios/engine/sim/storage/sim-disk.ts';
-import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
 import { type DiskUnderTest, diskContract } from './disk-contract.ts';
@@ -35,23 +34,6 @@ function virtualTime(clock = createVirtualClock()) {
     },
   };
 }
-
-diskContract('in memory', () => {
-  const { clock, until: turn } = virtualTime();
-  const disk = createMemoryDisk(clock);
-  return {
-    file: () => disk.open('/file', 'create'),
-    full() {
-      disk.noSpace = true;
-      return disk.open('/full', 'create');
-    },
-    unsyncable() {
-      disk.failSync = true;
-      return disk.open('/failing', 'create');
-    },
-    until: turn,
-  };
-}).run();
 
 diskContract('simulated', () => {
   const { clock, until: turn } = virtualTime();

@@ -32,10 +32,6 @@ const KEEPALIVE_MS = 3_500;
 /** Virtual time advances in steps of this length. The continuations of settled promises run after each step. */
 const STEP_MS = 5;
 const SKIP_MAX_MS = 1_000;
-/** A crash keeps up to this many bytes of the unsynced writes. */
-const UNSYNCED_KEPT_MAX = 300;
-/** Disks write a sector as a whole. The log takes half a sector for damage (core/data/raft-log/log-tail.ts). */
-const SECTOR_BYTES = 512;
 const MEMORY_BYTES = 64 * 1024 * 1024;
 
 const routesOf = remembered(({ broker, clock, inspector }: RunningBroker) =>
@@ -70,7 +66,7 @@ export function createWorld(options: WorldOptions): World {
   const failures: VedetteError[] = [];
   const left: BrokerId[] = [];
   const { networkMs, syncMs } = options.latency ?? { networkMs: 0, syncMs: 0 };
-  const newDisk = () => createMemoryDisk(clock, syncMs, options.freeBytes);
+  const newDisk = () => createMemoryDisk(clock, syncMs, options.freeBytes, random);
   const machines = new Map(all.map((id, at) => [id, createMachine(id, options.zones?.[at] ?? '', newDisk())]));
   const members = Object.fromEntries(ids.map((id) => [id, `mem-${id}:1`]));
   const links = createLinkFaults(clock, random.fork('links'));
@@ -173,7 +169,7 @@ export function createWorld(options: WorldOptions): World {
     const process = node.running;
     if (process === null) return;
     process.clock.revoke();
-    node.disk.crash(random.integer(0, UNSYNCED_KEPT_MAX), SECTOR_BYTES);
+    node.disk.crashAtRandom();
     end(node);
   }
 

@@ -230,7 +230,7 @@ test('after a failed sync a broker accepts nothing more, and the others take ove
   const leader = statusAt(cluster, id(1)).leader as BrokerId;
   const rest = cluster.ids.filter((broker) => broker !== leader);
   const broken = cluster.broker(leader);
-  cluster.disk(leader).failSync = true;
+  cluster.disk(leader).faults.failSyncs = true;
   // The failure shows only at the next write: the terms of the elections after the restarts.
   for (const other of rest) cluster.crash(other);
   for (const other of rest) cluster.start(other);

@@ -175,7 +175,7 @@ test('foreign, newer and renamed segments are refused; one whose creation was in
 test('a failed sync is reported once, and no write is acknowledged after it', () => {
   const { clock, disk, open } = setUp();
   const { log, failures } = open();
-  disk.failSync = true;
+  disk.faults.failSyncs = true;
   log.write({ group: 'control', entries: [entry(1, 1, 'a')] }, () => assert.unreachable('not durable'));
   settle(clock);
   log.write({ group: 'control', entries: [entry(2, 1, 'b')] }, () => assert.unreachable('not durable'));

@@ -14,7 +14,7 @@ export interface Slowness {
 
 export interface Latency {
   /** Calls `done` when an operation has ended. Operations may end in any order. */
-  wait(clock: Clock, done: () => void): void;
+  wait(clock: Clock, done: () => void, kind?: 'sync'): void;
   /** Cancels all operations, because the process has died. */
   forget(): void;
   /** Adds a fault. If there are several, the slowest one counts. */

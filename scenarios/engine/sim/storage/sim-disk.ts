@@ -9,12 +9,16 @@ import { takeBytes } from '../arena.ts';
 import { Died } from '../awaits.ts';
 import type { Latency } from './latency.ts';
 import type { DiskAwait } from '../schedule.ts';
+import { durableCopy, firstBytes, newFile, persist, put, randomSectors, type SimFile } from './sim-file.ts';
 
 export interface SimDisk {
   /** The disk as a process sees it, from one start to its end. */
   mount(clock: Clock): Disk;
-  /** Power loss: the process and the page cache are gone. */
-  crash(): void;
+  /**
+   * Power loss: the process and the page cache are gone, and its open files do nothing any more.
+   * @param keptBytes leaves nothing to chance: all names survive, and the first so many bytes of the unsynced writes.
+   */
+  crash(keptBytes?: number): void;
   /** The process has ended, but the page cache survives. Revoke its clock first, or callbacks of unfinished operations will run. */
   endProcess(): void;
   /** Faults that can be changed at any time. */
@@ -36,7 +40,15 @@ export interface SimDisk {
   damage(path: string, position: number, change: (byte: number) => number): void;
   /** Returns another disk with the same contents, all of it synced. */
   copy(): SimDisk;
+  /** The files as readers see them now. */
+  image(): DiskImage;
+  /** Replaces all files. The process must have ended. */
+  restore(image: DiskImage): void;
 }
+
+export type DiskImage = ReadonlyMap<string, SimFile>;
+
+const copyOf = (files: DiskImage) => new Map([...files].map(([path, { seen }]) => [path, durableCopy(seen)]));
 
 /** A range of bytes in a file; `to` is exclusive. */
 export interface Extent {
@@ -60,86 +72,7 @@ export interface SimDiskFaults {
   reached: (kind: DiskAwait) => boolean;
 }
 
-const SECTOR_BYTES = 512;
 const FREE_BYTES = 1e12;
-
-type Change =
-  | { readonly type: 'write'; readonly position: number; readonly bytes: Uint8Array }
-  | { readonly type: 'truncate'; readonly length: number };
-
-/** The contents of a file. */
-class Bytes {
-  #buffer = takeBytes(1024);
-  length = 0;
-
-  write(bytes: Uint8Array, position: number): void {
-    this.#grow(position + bytes.length);
-    this.#buffer.set(bytes, position);
-  }
-
-  read(position: number, length: number): Uint8Array {
-    return this.#buffer.slice(position, Math.min(this.length, position + length));
-  }
-
-  truncate(length: number): void {
-    if (length < this.length) this.#buffer.fill(0, length, this.length);
-    else this.#grow(length);
-    this.length = length;
-  }
-
-  change(change: Change): void {
-    if (change.type === 'write') this.write(change.bytes, change.position);
-    else this.truncate(change.length);
-  }
-
-  copy(): Bytes {
-    const copy = new Bytes();
-    copy.write(this.read(0, this.length), 0);
-    return copy;
-  }
-
-  #grow(length: number): void {
-    if (length > this.#buffer.length) {
-      const larger = takeBytes(Math.max(length, 2 * this.#buffer.length));
-      larger.set(this.#buffer);
-      this.#buffer = larger;
-    }
-    this.length = Math.max(this.length, length);
-  }
-}
-
-interface SimFile {
-  /** The contents that readers see. */
-  seen: Bytes;
-  readonly durable: Bytes;
-  /** The changes that are not synced, in order. */
-  changes: Change[];
-  /** The total number of changes so far. */
-  changed: number;
-}
-
-const newFile = (): SimFile => ({ seen: new Bytes(), durable: new Bytes(), changes: [], changed: 0 });
-
-const overwrites = (change: Change, before: Change | undefined): boolean =>
-  change.type === 'write' &&
-  before?.type === 'write' &&
-  change.position === 0 &&
-  before.position === 0 &&
-  change.bytes.length === before.bytes.length;
-
-function put(file: SimFile, change: Change): void {
-  file.seen.change(change);
-  // The end mark of a log is overwritten for each batch, and never synced. Only its last version is kept, so that the list stays short.
-  if (file.changes.length === 1 && overwrites(change, file.changes[0])) file.changes.pop();
-  file.changes.push(change);
-  file.changed++;
-}
-
-/** Makes changes durable. @param through the value of `changed` after the last one. */
-function persist(file: SimFile, through: number): void {
-  const count = through - (file.changed - file.changes.length);
-  for (const change of file.changes.splice(0, Math.max(0, count))) file.durable.change(change);
-}
 
 function joined(chunks: readonly Uint8Array[]): Uint8Array {
   const bytes = takeBytes(chunks.reduce((total, { length }) => total + length, 0));
@@ -159,14 +92,22 @@ function systemError(code: string, message: string): Error {
 const missing = (path: string) => new VedetteError('FAILED_PRECONDITION', `${path}: no such file`, { field: 'data' });
 const directoryOf = (path: string) => path.slice(0, path.lastIndexOf('/'));
 
+/** A directory exists while it has files. */
+function namesIn(directory: string, paths: Iterable<string>): string[] {
+  const within = [...paths].filter((path) => path.startsWith(`${directory}/`));
+  return [...new Set(within.map((path) => path.slice(directory.length + 1).replace(/\/.*/, '')))].sort();
+}
+
 /** The disk can be used for one run only, because the next one reuses its memory (arena.ts). */
-export function createSimDisk(random: Random, latency: Latency): SimDisk {
+export function createSimDisk(random: Random, latency: Pick<Latency, 'wait'>): SimDisk {
   /** The files by path. `durableNames` has the paths that are sure to survive a crash. */
   let names = new Map<string, SimFile>();
   let durableNames = new Map<string, SimFile>();
   const locks = new Set<string>();
   let hanging = false;
   let torn = false;
+  /** Counts the losses of power. */
+  let life = 0;
   let blocked: { readonly clock: Clock; readonly done: () => void }[] = [];
   const faults: SimDiskFaults = {
     failSyncs: false,
@@ -215,25 +156,12 @@ export function createSimDisk(random: Random, latency: Latency): SimDisk {
     return systemError('EIO', 'the sync failed');
   }
 
-  /** Keeps random sectors of an unsynced write. */
-  function tear(file: SimFile, change: Change): void {
-    if (change.type === 'truncate') {
-      if (random.next() < 0.5) file.durable.change(change);
-      return;
-    }
-    const chance = torn ? 0.5 : ([0, 0.5, 0.95, 1][random.integer(0, 3)] ?? 0);
-    const { position, bytes } = change;
-    for (let at = 0; at < bytes.length; ) {
-      const end = Math.min(bytes.length, at + SECTOR_BYTES - ((position + at) % SECTOR_BYTES));
-      if (random.next() < chance) file.durable.write(bytes.subarray(at, end), position + at);
-      at = end;
-    }
-  }
-
   function handle(file: SimFile, clock: Clock): DiskFile {
+    const born = life;
+    const isDead = (kind: DiskAwait) => born !== life || faults.reached(kind);
     return {
       write(chunks, position, done) {
-        if (faults.reached('write')) return;
+        if (isDead('write')) return;
         // Readers see the write at once, as with a page cache. A crash may still lose parts of it.
         const error = take(file, joined(chunks), position);
         torn = faults.tearing !== null;
@@ -245,9 +173,9 @@ export function createSimDisk(random: Random, latency: Latency): SimDisk {
         writeThenSync(this, chunks, position, done);
       },
       sync(done) {
-        if (faults.reached('sync')) return;
+        if (isDead('sync')) return;
         const through = file.changed;
-        latency.wait(clock, () => {
+        const finish = () => {
           // The process may crash in `answer`. The sync has finished by then, so its data must survive.
           if (!hanging && !faults.failSyncs) persist(file, through);
           answer(clock, 'sync', () => {
@@ -255,10 +183,11 @@ export function createSimDisk(random: Random, latency: Latency): SimDisk {
             persist(file, through);
             done(null);
           });
-        });
+        };
+        latency.wait(clock, finish, 'sync');
       },
       read(position, length, done) {
-        if (faults.reached('read')) return;
+        if (isDead('read')) return;
         latency.wait(clock, () => answer(clock, 'read', () => done(null, file.seen.read(position, length))));
       },
       readSync(position, length) {
@@ -332,11 +261,7 @@ export function createSimDisk(random: Random, latency: Latency): SimDisk {
   function mount(clock: Clock): Disk {
     return {
       makeDirectory() {},
-      list: (path) =>
-        [...names.keys()]
-          .filter((name) => directoryOf(name) === path)
-          .map((name) => name.slice(path.length + 1))
-          .sort(),
+      list: (path) => namesIn(path, names.keys()),
       exists: (path) => names.has(path) || [...names.keys()].some((name) => name.startsWith(`${path}/`)),
       open(path, mode) {
         enter('open');
@@ -398,6 +323,8 @@ export function createSimDisk(random: Random, latency: Latency): SimDisk {
     damage(path, position, (byte) => byte ^ bit);
   }
 
+  const image = (): DiskImage => copyOf(names);
+
   function endProcess(): void {
     locks.clear();
     blocked = [];
@@ -407,23 +334,21 @@ export function createSimDisk(random: Random, latency: Latency): SimDisk {
     mount,
     faults,
     endProcess,
-    crash() {
+    crash(keptBytes) {
       endProcess();
+      life++;
       // Unsynced creations, renames and removals may or may not survive.
       for (const name of new Set([...names.keys(), ...durableNames.keys()])) {
         const now = names.get(name);
-        if (now === durableNames.get(name) || random.next() < 0.5) continue;
+        if (now === durableNames.get(name) || (keptBytes === undefined && random.next() < 0.5)) continue;
         if (now === undefined) durableNames.delete(name);
         else durableNames.set(name, now);
       }
-      for (const file of durableNames.values()) {
-        for (const change of file.changes) tear(file, change);
-        file.changes = [];
-        file.seen = file.durable.copy();
-      }
+      const keep = keptBytes === undefined ? randomSectors(random, torn) : firstBytes(keptBytes);
+      for (const file of durableNames.values()) for (const change of file.changes.splice(0)) keep(file, change);
       torn = false;
       faults.tearing = null;
-      names = new Map(durableNames);
+      names = new Map([...durableNames].map(([path, { durable }]) => [path, durableCopy(durable)]));
       durableNames = new Map(names);
     },
     flush() {
@@ -463,14 +388,15 @@ export function createSimDisk(random: Random, latency: Latency): SimDisk {
     damage,
     copy() {
       const twin = createSimDisk(random, latency);
-      const disk = twin.mount({ now: () => 0, monotonic: () => 0, after: () => ({ cancel() {} }), defer() {} });
-      for (const [path, file] of names) {
-        const made = disk.open(path, 'create');
-        made.writeSync(file.seen.read(0, file.seen.length), 0);
-        made.syncSync();
-        disk.syncDirectory(directoryOf(path));
-      }
+      twin.restore(image());
       return twin;
+    },
+    image,
+    restore(files) {
+      endProcess();
+      life++;
+      names = copyOf(files);
+      durableNames = new Map(names);
     },
   };
 }

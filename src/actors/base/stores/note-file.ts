@@ -1,6 +1,6 @@
 // A small JSON file that a broker can do without. It is overwritten in place, which also works on a full disk.
 import { isObject } from '../../../core/base/is-object.ts';
-import type { Disk } from './disk/disk.ts';
+import type { Disk, DiskFile } from './disk/disk.ts';
 
 export interface NoteFile {
   /** Null if the file is missing or damaged. */
@@ -25,17 +25,21 @@ export function openNoteFile(disk: Disk, directory: string, name: string): NoteF
     if (isWriting) return;
     const text = JSON.stringify(note, (_, value: unknown) => (typeof value === 'number' ? Math.round(value) : value));
     try {
-      const file = disk.open(path, disk.exists(path) ? 'readWrite' : 'create');
-      const padded = `${text.padEnd(Math.max(FILE_BYTES, file.size()) - 1)}\n`;
+      const file = disk.exists(path) ? disk.open(path, 'readWrite') : null;
+      const bytes = new TextEncoder().encode(`${text.padEnd(Math.max(FILE_BYTES, file?.size() ?? 0) - 1)}\n`);
       isWriting = true;
-      file.writeDurably([new TextEncoder().encode(padded)], 0, () => {
-        isWriting = false;
-        file.close();
-        if (next !== null) write(next);
-      });
+      // `create` also makes the name durable.
+      if (file === null) disk.create(path, bytes, (_, created) => written(created));
+      else file.writeDurably([bytes], 0, () => written(file));
     } catch {
       isWriting = false;
     }
+  }
+
+  function written(file: DiskFile | null): void {
+    isWriting = false;
+    file?.close();
+    if (next !== null) write(next);
   }
 
   return {
