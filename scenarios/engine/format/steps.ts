@@ -82,6 +82,7 @@ const shapes = {
     runMs: field('run', duration, 50, 'The time for which it runs between two stalls'),
   }),
   wipe: record({ ...moment, targets }),
+  'old-copy': record({ ...moment, targets }),
   partition: record({ ...moment, groups: field('groups', list(list(target))), direction, raises }),
   isolate: record({ ...moment, targets, direction }),
   network: record({
@@ -213,6 +214,7 @@ export const hits: Readonly<Record<FaultName, readonly Target['type'][]>> = {
   pause: PROCESSES,
   starve: [],
   wipe: [],
+  'old-copy': [],
   partition: ['agent', 'dashboard'],
   isolate: ['agent', 'dashboard'],
   network: ['agent', 'dashboard'],

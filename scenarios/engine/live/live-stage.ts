@@ -31,6 +31,7 @@ import {
 } from '../run/stage.ts';
 import { eventually } from '../run/waiting.ts';
 import { corruptLog } from '../world/corrupt-log.ts';
+import { copyDirectory } from './copy-directory.ts';
 import { askJson, askWithRetries, fetchJson, isRefused } from './http.ts';
 import { openLiveViewer } from './live-viewer.ts';
 import { openWebhook } from './webhook.ts';
@@ -59,6 +60,11 @@ let faults = 0;
 
 interface NodeList {
   readonly nodes: readonly NodeStatus[];
+}
+
+function rethrowIfRejected(error: unknown): false {
+  if (error instanceof VedetteError) throw error;
+  return false;
 }
 
 /** A dashboard that has just started does not know the brokers yet, so requests are repeated for a while. */
@@ -204,11 +210,6 @@ export async function createLiveStage(
     };
   }
 
-  function rethrowIfRejected(error: unknown): false {
-    if (error instanceof VedetteError) throw error;
-    return false;
-  }
-
   function applyToLinks(resolved: Extract<ResolvedFault, { type: 'links' }>): Promise<Effect> {
     const { links: pairs, fault, reset } = resolved;
     const local = effectOf([injectOnLinks(links, resolved)]);
@@ -249,6 +250,8 @@ export async function createLiveStage(
           rmSync(directoryOf(id), { recursive: true });
           return true;
         });
+      case 'copy':
+        return copyDirectory(directoryOf(resolved.broker));
       case 'corrupt':
         return applyToProcesses(resolved.brokers, 'crash', (id) =>
           corruptLog(createNodeDisk(), directoryOf(id), random),

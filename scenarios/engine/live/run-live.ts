@@ -39,7 +39,7 @@ function whyNot(step: Step, isOwn: boolean): string | null {
   }
   if (step.fault === 'membership' && step.kind !== 'transfer' && !isOwn)
     return 'it changes the members for good, and this cluster was not started for the run';
-  const destroys = step.fault === 'wipe' || (step.fault === 'disk' && DESTROYS.includes(step.kind));
+  const destroys = ['wipe', 'old-copy'].includes(step.fault) || (step.fault === 'disk' && DESTROYS.includes(step.kind));
   return destroys && !isOwn ? 'it destroys data, and this cluster was not started for the run' : null;
 }
 

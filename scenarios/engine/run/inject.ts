@@ -11,6 +11,7 @@ import { disturbClocks } from './clocks.ts';
 import { chooseBrokers } from './choose-brokers.ts';
 import type { Observed } from './facts.ts';
 import { startQueries, startRows } from './load.ts';
+import { oldCopies } from './old-copy.ts';
 import type { OneAtATime } from './one-at-a-time.ts';
 import { askStatus, type Effect, NO_EFFECT, type ResolvedFault, type Stage, together } from './stage.ts';
 import type { Services } from './services.ts';
@@ -38,7 +39,7 @@ export interface InflictPorts {
 }
 
 /** These last for BRIEF_MS, unless the step has a duration. */
-const BRIEF: readonly string[] = ['restart', 'wipe', 'snapshot', 'suspend'];
+const BRIEF: readonly string[] = ['restart', 'wipe', 'old-copy', 'snapshot', 'suspend'];
 const BRIEF_KINDS: readonly string[] = ['corrupt', 'torn-write', 'empty', 'failover'];
 const BRIEF_MS = 1_000;
 
@@ -46,6 +47,13 @@ const BRIEF_MS = 1_000;
 export function lastsFor(step: Step): Millis | null {
   if (step.forMs !== null) return step.forMs;
   return BRIEF.includes(step.fault) || ('kind' in step && BRIEF_KINDS.includes(step.kind)) ? BRIEF_MS : null;
+}
+
+/** Crashes or pauses an agent. Agents run in this process on either stage. */
+function applyToHost(host: ScenarioHost, how: 'crash' | 'pause'): Effect {
+  if (how === 'pause') host.clock?.pause();
+  else host.crash();
+  return { touched: () => 1, heal: () => (how === 'pause' ? host.clock?.resume() : host.start()) };
 }
 
 /** The operations that a fault affects, in the singular. */
@@ -59,6 +67,8 @@ export function operationOf(step: Step): string {
       return 'message';
     case 'disk':
       return step.kind === 'corrupt' ? 'log' : 'disk operation';
+    case 'old-copy':
+      return 'disk';
     case 'clock':
       return 'clock';
     case 'starve':
@@ -132,13 +142,6 @@ export async function inject(
       fault: { loss, duplicate, reorder, delayMs, jitterMs, bandwidth },
       reset,
     };
-  }
-
-  /** Crashes or pauses an agent. Agents run in this process on either stage. */
-  function applyToHost(host: ScenarioHost, how: 'crash' | 'pause'): Effect {
-    if (how === 'pause') host.clock?.pause();
-    else host.crash();
-    return { touched: () => 1, heal: () => (how === 'pause' ? host.clock?.resume() : host.start()) };
   }
 
   const applyToBrokers = (brokers: readonly string[], type: 'crash' | 'stop' | 'pause' | 'wipe' | 'corrupt') =>
@@ -273,6 +276,8 @@ export async function inject(
     case 'pause':
     case 'wipe':
       return applyToProcesses(step);
+    case 'old-copy':
+      return oldCopies(stage, brokersOf(step.targets), oneAtATime);
     case 'starve': {
       const brokers = brokersOf(step.targets);
       const randomOf = (id: string) => random.fork(`starve/${id}/${stage.clock.monotonic()}`);

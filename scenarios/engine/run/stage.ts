@@ -41,6 +41,8 @@ export interface MachineChange {
 /** A fault whose targets are known. */
 export type ResolvedFault =
   | { readonly type: 'crash' | 'stop' | 'pause' | 'wipe' | 'corrupt'; readonly brokers: readonly string[] }
+  /** Copies the disk. Healing puts the copy back; the broker must be down then. */
+  | { readonly type: 'copy'; readonly broker: string }
   | ({ readonly type: 'links' } & LinksFault)
   | { readonly type: 'disk'; readonly brokers: readonly string[]; readonly fault: DiskFault }
   | {

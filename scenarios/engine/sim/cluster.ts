@@ -1,7 +1,7 @@
 // The simulated cluster: its processes, and the network and connections between them.
 import type { Recorder } from '../../../src/actors/base/inspector/recorder.ts';
-import type { BrokerId, GroupId, Millis } from '../../../src/core/base/ids.ts';
-import { parseBrokerId, shardGroup } from '../../../src/core/base/ids.ts';
+import type { BrokerId, Millis } from '../../../src/core/base/ids.ts';
+import { groupFromNumber, parseBrokerId } from '../../../src/core/base/ids.ts';
 import type { BrokerHeartbeat, RaftEnvelope } from '../../../src/streams/envelope.ts';
 import { createInspector } from '../../../src/streams/charts/inspector.ts';
 import { seenType } from '../../../src/streams/charts/message-log.ts';
@@ -19,7 +19,7 @@ import { isMemberOf } from '../../../src/machines/raft/membership.ts';
 import { isQuorumThroughout } from './checks/quorums.ts';
 import { memberName } from './schedule.ts';
 import type { Planted } from './planted.ts';
-import { createProcess, type SimProcess } from './process.ts';
+import { createProcess, type Needs, type SimProcess } from './process.ts';
 import type { Trace } from './trace.ts';
 
 export interface Cluster {
@@ -59,15 +59,13 @@ export function createCluster(
   trace: Trace,
   planted: Planted,
   checksDurability: boolean,
-  leaps: boolean,
+  needs: Needs,
   recorder?: Recorder,
 ): Cluster {
   const { driftPpmMax } = options;
   const size = options.members + options.spares;
   const names: BrokerId[] = Array.from({ length: size }, (_, member) => parseBrokerId(memberName(member)));
-  const groupIds: GroupId[] = Array.from({ length: options.groups }, (_, group) =>
-    group === 0 ? 'control' : shardGroup(group - 1),
-  );
+  const groupIds = Array.from({ length: options.groups }, (_, group) => groupFromNumber(group));
   const founders = names.slice(0, options.members);
   const numbers = new Map(names.map((name, member) => [name, member]));
   const network = createNetwork(clock, random.fork('network'), size, options.network);
@@ -91,7 +89,7 @@ export function createCluster(
       clock,
       random: random.fork(name),
       driftPpm: driftPpmMax === 0 ? 0 : (2 * random.fork(`${name}'s clock`).next() - 1) * driftPpmMax,
-      leaps,
+      needs,
       inspector,
       store: createStore(random.fork(`${name}'s disk`)),
       snapshots:
@@ -136,6 +134,7 @@ export function createCluster(
         cluster.delivered++;
         const arrived = planted.incoming?.(envelope) ?? envelope;
         noteMessage(trace, to, group, from, arrived);
+        target.witness.hear(process(from).witness);
         target.inbox.next(arrived);
       }, group);
     };
@@ -169,6 +168,7 @@ export function createCluster(
       target.enter(() => {
         cluster.delivered++;
         trace.note('brokerHeartbeat', to, -1, from, heartbeat.seq, heartbeat.version, heartbeat.ledGroups?.length ?? 0);
+        target.witness.hear(process(from).witness, heartbeat);
         target.heartbeats()?.receive(sender, heartbeat);
       });
     };

@@ -3,6 +3,7 @@ import type { Millis } from '../../../src/core/base/ids.ts';
 import { createRandom, type Random } from '../../../src/streams/random.ts';
 import {
   type AnyFaultKind as AnyKind,
+  copyFaultKinds,
   delayFaultKinds,
   faultKinds,
   laterFaultKinds,
@@ -74,6 +75,7 @@ const FOR_LOG: ReadonlySet<AnyKind> = new Set([
   'rottenGroup',
   'crashInStart',
   'lostEnd',
+  'oldCopy',
 ]);
 const FOR_SNAPSHOTS: ReadonlySet<AnyKind> = new Set([
   'fullSnapshots',
@@ -238,6 +240,8 @@ const recipes: Readonly<Record<AnyKind, (draw: Draw) => Fault | Fault[]>> = {
   tornSnapshot: disk('torn-write', 'snapshots'),
   rottenSnapshot: disk('corrupt', 'snapshots'),
   lostEnd: (draw) => ({ ...disk('lost-end')(draw), targets: draw.random.next() < 0.5 ? draw.leader() : draw.member() }),
+  // The others need a second to save what they have heard.
+  oldCopy: (draw) => ({ ...disk('old-copy')(draw), forMs: 1_200 + draw.duration() }),
   rottenGroup: (draw) => ({
     fault: 'disk',
     targets: draw.member(),
@@ -316,6 +320,7 @@ export function drawSchedule(options: SimOptions): Schedule {
     ...drawSteps(options, random.fork('steps'), faultKinds),
     ...drawSteps(options, random.fork('later steps'), laterFaultKinds),
     ...drawSteps(options, random.fork('delay steps'), delayFaultKinds, DELAYS_APART),
+    ...drawSteps(options, random.fork('copy steps'), copyFaultKinds),
   ];
   return { steps: steps.toSorted((a, b) => a.atMs - b.atMs), ending: drawEnding(options, random.fork('ending')) };
 }

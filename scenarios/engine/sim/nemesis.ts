@@ -229,10 +229,9 @@ export function createNemesis(
   function disk({ kind, files, group, factor, forMs }: DiskFault, members: readonly number[]): ActiveFault {
     if (kind === 'torn-write')
       return crashLater(members, forMs, (member, die) => cluster.process(member).tear(files, die));
+    if (kind === 'old-copy') return oldCopy(cluster, members);
     if (kind === 'corrupt') {
-      const hit = members.filter(
-        (member) => cluster.mayLose(member) && cluster.process(member).corruptDisk(files, group),
-      );
+      const hit = members.filter((one) => cluster.mayLose(one) && cluster.process(one).corruptDisk(files, group));
       return { members, touched: () => hit.length, end: () => {} };
     }
     if (kind === 'lost-end') {
@@ -343,6 +342,24 @@ export function createNemesis(
     },
     brought,
   };
+}
+
+/** Copies the disks of members, and restarts them from these copies at the end. Nobody could find a copy that no other process knows of. */
+function oldCopy(cluster: Cluster, members: readonly number[]): ActiveFault {
+  const copies = members.map((member) => ({ member, copy: cluster.process(member).copyDisk() }));
+  let touched = 0;
+  function end(): void {
+    for (const { member, copy } of copies) {
+      const isKnown = cluster.processes.every(({ number, witness }) => number === member || copy?.isKnownTo(witness));
+      if (copy === null || !isKnown || !cluster.mayLose(member)) continue;
+      touched++;
+      const wasUp = cluster.process(member).isUp();
+      cluster.crash(member);
+      copy.restore();
+      if (wasUp) cluster.start(member);
+    }
+  }
+  return { members, touched: () => touched, end };
 }
 
 /** The cut directions between `a` and `b`, seen from `a`. */

@@ -78,11 +78,14 @@ const laterFaults = [
 export const delayFaultKinds = ['slowLink', 'slowLinks'] as const;
 export type DelayFaultKind = (typeof delayFaultKinds)[number];
 
+/** Old copies of disks. They are drawn separately, too. */
+export const copyFaultKinds = ['oldCopy'] as const;
+
 export const faultKinds = [...commonFaults, ...rareFaults] as const;
 export const laterFaultKinds: readonly LaterFaultKind[] = laterFaults;
 export type LaterFaultKind = (typeof laterFaults)[number];
 export type FaultKind = (typeof faultKinds)[number];
-export type AnyFaultKind = FaultKind | LaterFaultKind | DelayFaultKind;
+export type AnyFaultKind = FaultKind | LaterFaultKind | DelayFaultKind | (typeof copyFaultKinds)[number];
 
 export interface FaultOptions {
   /** The average time between two faults. The `laterFaults` come in addition, at the same rate, and delays at a lower one. */
@@ -211,6 +214,7 @@ export function drawOptions(seed: number | string): SimOptions {
         ...drawSomeOf(createRandom(seed).fork('rare faults'), rareFaults),
         ...drawSomeOf(createRandom(seed).fork('later faults'), laterFaults),
         ...drawSomeOf(createRandom(seed).fork('delay faults'), delayFaultKinds),
+        ...drawSomeOf(createRandom(seed).fork('old copies'), copyFaultKinds),
       },
     },
     workload: {

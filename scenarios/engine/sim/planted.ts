@@ -57,6 +57,8 @@ export const plantedBugs = {
   wallClockMeasures: () => wallClock,
   /** Votes and acknowledges as usual after its disk was lost. */
   voteFromAmnesia: () => storage.trusted,
+  /** Votes and acknowledges as usual on an old copy of its disk. */
+  voteFromOldCopy: () => ({ ignoresMarks: true }),
   /** Vouches for a member that has lost its disk before a quorum without it has committed an entry. */
   vouchTooEarly: repairs.vouchesBeforeCommit,
   /** A leader answers reads without asking a quorum. */

@@ -25,15 +25,17 @@ import type { GroupChecker } from './checks/checker.ts';
 import type { Planted } from './planted.ts';
 import { createFold, type ProcessSnapshots, type SnapshotDisk } from './storage/process-snapshots.ts';
 import type { DiskFiles } from './schedule.ts';
-import type { DiskTrouble, SimStore } from './storage/store.ts';
+import type { DiskTrouble, SimLog, SimStore } from './storage/store.ts';
 import type { Trace } from './trace.ts';
 import { rule, Violation } from './checks/violation.ts';
 import { WatchedLog } from './storage/watched-log.ts';
+import { createWitness, type Witness, type WitnessCopy } from './witness.ts';
 
 export interface SimProcess {
   readonly number: number;
   /** The messages for its members. Send them within `enter`. */
   readonly inbox: Channel<RaftEnvelope>;
+  readonly witness: Witness;
   isUp(): boolean;
   isPaused(): boolean;
   /** Undefined while the process is down. */
@@ -62,6 +64,8 @@ export interface SimProcess {
   resume(): void;
   /** Replaces its disk by an empty one. The process must be down, and will know that its disk was lost. */
   wipe(): void;
+  /** Copies its disk, whether it runs or not. Null if the disk is damaged, or has no files. */
+  copyDisk(): DiskCopy | null;
   /** Runs a callback from outside: now, or after `resume`, or never if it is down. @param group the only group that it can change. */
   enter(run: () => void, group?: number): void;
   /** Accepts a stream from a process that sends a snapshot. */
@@ -84,6 +88,19 @@ export interface SimProcess {
   clearDiskFaults(syncMaxMs: Millis): void;
 }
 
+export interface DiskCopy extends Pick<WitnessCopy, 'isKnownTo'> {
+  /** Replaces the disk by the copy. The process must be down, and will not know of it. */
+  restore(): void;
+}
+
+/** What only some schedules need. Other runs are quicker without it. */
+export interface Needs {
+  /** Leaps of the clock. */
+  readonly leaps?: boolean;
+  /** Marks of the logs, by which old copies are found. */
+  readonly marks?: boolean;
+}
+
 export interface ProcessPorts {
   readonly number: number;
   readonly names: readonly BrokerId[];
@@ -93,8 +110,7 @@ export interface ProcessPorts {
   readonly clock: VirtualClock;
   readonly random: Random;
   readonly driftPpm: number;
-  /** True if the schedule has leaps of the clock. */
-  readonly leaps: boolean;
+  readonly needs: Needs;
   readonly inspector: Inspector;
   readonly store: SimStore;
   /** Null if logs are never compacted. */
@@ -116,6 +132,44 @@ const UNREADABLE: ReadonlySet<string> = new Set(['FAILED_PRECONDITION', 'DATA_LO
 const leads = ({ status }: RaftGroup): boolean => status.role === 'leader';
 
 const TROUBLES: readonly DiskTrouble['kind'][] = ['slow', 'hang', 'full', 'fsync-error'];
+
+/** A clock whose timers are points at which the process can crash. */
+function withTimersCounted(now: Clock, awaits: ReturnType<typeof createAwaits>): Clock {
+  return {
+    now: () => now.now(),
+    monotonic: () => now.monotonic(),
+    after: (delay, fire) => now.after(delay, () => awaits.reached('timer') || fire()),
+    defer: (run) => now.defer(run),
+  };
+}
+
+function checkNothingUnwritten({ number, names, checkers }: ProcessPorts): void {
+  for (const checker of checkers) {
+    const left = checker.pendingWrites(number);
+    rule(
+      'a clean shutdown leaves nothing unwritten',
+      left === 0,
+      () => `${names[number]} has shut down with ${left} writes that are not durable`,
+    );
+  }
+}
+
+/** @param restored called after the copy was put back. */
+function copyDisk(ports: ProcessPorts, witness: Witness, restored: () => void): DiskCopy | null {
+  const { number, store, snapshots, checkers, trace } = ports;
+  const log = checkers.some((checker) => checker.mayBeUncertain(number)) ? null : store.copy();
+  if (log === null) return null;
+  const { isKnownTo, restore } = witness.copy();
+  const parts = [log, restore, snapshots?.copy(), ...checkers.map((checker) => checker.copied(number))];
+  return {
+    isKnownTo,
+    restore() {
+      trace.note('corrupted', number, -1);
+      for (const putBack of parts) putBack?.();
+      restored();
+    },
+  };
+}
 
 export function createProcess(ports: ProcessPorts): SimProcess {
   const { number, names, founders, groups, clock, random, inspector, store, checkers, trace, planted } = ports;
@@ -157,6 +211,9 @@ export function createProcess(ports: ProcessPorts): SimProcess {
   let snapshots: ProcessSnapshots | null = null;
   /** Groups that were on a lost disk, as long as the new disk does not have a record of that. */
   const forgotten = new Set<GroupId>();
+  /** Its disk was last replaced by an old copy, so it does not know which groups are `forgotten`. */
+  let isOldCopy = false;
+  const witness = createWitness(ports);
   let heartbeatsToSend: { readonly to: BrokerId; readonly heartbeat: BrokerHeartbeat }[] = [];
 
   function turn(run: () => void): void {
@@ -212,7 +269,7 @@ export function createProcess(ports: ProcessPorts): SimProcess {
   }
 
   /** Returns null if the process cannot start. If its files are unreadable, it gets a new disk. */
-  function openLog(now: ClockView): LogStore | null {
+  function openLog(now: ClockView): SimLog | null {
     try {
       const log = store.open(now, failed, (message) => {
         const isAfterStop = endedWell && !corrupted && !awaits.isDead();
@@ -240,19 +297,6 @@ export function createProcess(ports: ProcessPorts): SimProcess {
     else if (!forgotten.has(group)) checker?.vouchedFor(number);
   }
 
-  function noteEnd(): void {
-    endedWell = opened?.full === false && troubles.size === 0;
-    if (!endedWell) return;
-    for (const checker of checkers) {
-      const left = checker.pendingWrites(number);
-      rule(
-        'a clean shutdown leaves nothing unwritten',
-        left === 0,
-        () => `${self} has shut down with ${left} writes that are not durable`,
-      );
-    }
-  }
-
   function openSnapshots(now: ClockView): ProcessSnapshots | null {
     return (
       ports.snapshots?.open(now, self, groups, {
@@ -272,9 +316,14 @@ export function createProcess(ports: ProcessPorts): SimProcess {
     trace.note('wipe', number, -1);
     store.wipe();
     ports.snapshots?.wipe();
-    mayFailOnSnapshots = false;
-    corrupted = false;
+    witness.wipe();
     for (const checker of checkers) checker.wiped(number);
+    replaced(false);
+  }
+
+  function replaced(byCopy: boolean): void {
+    isOldCopy = byCopy;
+    mayFailOnSnapshots = corrupted = endedWell = false;
     for (const group of groups) forgotten.add(group);
   }
 
@@ -286,16 +335,6 @@ export function createProcess(ports: ProcessPorts): SimProcess {
     dying ??= () => ports.ended(number);
   }
 
-  /** A clock whose timers are points at which the process can crash. */
-  function withTimersCounted(now: Clock): Clock {
-    return {
-      now: () => now.now(),
-      monotonic: () => now.monotonic(),
-      after: (delay, fire) => now.after(delay, () => awaits.reached('timer') || fire()),
-      defer: (run) => now.defer(run),
-    };
-  }
-
   function createMember(group: GroupId, position: number, log: LogStore, now: Clock): RaftGroup {
     const checker = checkers[position];
     if (checker === undefined) throw new RangeError(`no checker for ${group}`);
@@ -303,7 +342,7 @@ export function createProcess(ports: ProcessPorts): SimProcess {
       self,
       group,
       members: founders.includes(self) ? founders : [],
-      intact: planted.trustsStorage ?? !forgotten.has(group),
+      intact: planted.trustsStorage ?? (isOldCopy || !forgotten.has(group)),
       clock: now,
       random: random.fork(`life ${lives} of ${group}`),
       log: planted.log?.(log, now, self) ?? log,
@@ -353,7 +392,7 @@ export function createProcess(ports: ProcessPorts): SimProcess {
       electionMinMs,
       electionMaxMs,
       isFull: () => opened?.full === true,
-      send: (to, heartbeat) => heartbeatsToSend.push({ to, heartbeat }),
+      send: (to, heartbeat) => heartbeatsToSend.push({ to, heartbeat: witness.withMark(to, heartbeat) }),
     });
     for (const name of names) if (name !== self) heartbeats.opened(name);
   }
@@ -378,6 +417,7 @@ export function createProcess(ports: ProcessPorts): SimProcess {
     stopping = false;
     leaving = [];
     snapshots = null;
+    witness.stop();
     store.crash();
     ports.snapshots?.crash();
   }
@@ -385,13 +425,14 @@ export function createProcess(ports: ProcessPorts): SimProcess {
   return {
     number,
     inbox,
+    witness,
     isUp: () => view !== null,
     isPaused: () => view?.paused ?? false,
     group: (position) => running[position],
     heartbeats: () => heartbeats,
     start() {
       lives++;
-      const now = createClockView(clock, { turn, driftPpm, skewMs, leaps: ports.leaps });
+      const now = createClockView(clock, { turn, driftPpm, skewMs, leaps: ports.needs.leaps === true });
       view = now;
       now.enter(() => {
         const log = openLog(now);
@@ -401,8 +442,9 @@ export function createProcess(ports: ProcessPorts): SimProcess {
         mayFail = checkers.some((checker) => checker.isUncertain(number));
         const seen = watched(log);
         snapshots = openSnapshots(now);
-        const timed = withTimersCounted(planted.clock?.(now) ?? now);
+        const timed = withTimersCounted(planted.clock?.(now) ?? now, awaits);
         if (!createMembers(seen, timed)) return;
+        witness.start(seen, log.runs, running, timed);
         timed.after(random.next() * ports.raft.heartbeatMs, () => startHeartbeats(timed));
       });
     },
@@ -432,7 +474,8 @@ export function createProcess(ports: ProcessPorts): SimProcess {
           finished = true;
           const stillLed = led.filter(leads).length;
           dying = () => {
-            if (isClean) noteEnd();
+            endedWell = isClean && opened?.full === false && troubles.size === 0;
+            if (endedWell) checkNothingUnwritten(ports);
             done(stillLed, led.length - stillLed);
           };
         };
@@ -441,6 +484,7 @@ export function createProcess(ports: ProcessPorts): SimProcess {
         handOver({ groups: running, wanted: () => [], isLinked: () => true, clock: view as Clock }, () => {
           heartbeats?.stop();
           heartbeats = null;
+          witness.stop();
           snapshots?.stop();
           for (const member of running) member.stop();
           log.close(() => end(true));
@@ -452,6 +496,7 @@ export function createProcess(ports: ProcessPorts): SimProcess {
       awaits.disarm();
     },
     wipe,
+    copyDisk: () => (corrupted ? null : copyDisk(ports, witness, () => replaced(true))),
     pause() {
       trace.note('pause', number, -1);
       view?.pause();

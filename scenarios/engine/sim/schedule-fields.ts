@@ -129,7 +129,7 @@ const shapes: { readonly [K in Fault['fault']]: Codec<Omit<Of<K>, 'fault'>> } = 
     targets,
     kind: field(
       'kind',
-      oneOf('kind', ['slow', 'hang', 'full', 'fsync-error', 'torn-write', 'corrupt', 'lost-end'] as const),
+      oneOf('kind', ['slow', 'hang', 'full', 'fsync-error', 'torn-write', 'corrupt', 'lost-end', 'old-copy'] as const),
     ),
     files: field('files', oneOf('files', diskFiles), 'log'),
     group: field('group', orNull(groupText), null as number | null),

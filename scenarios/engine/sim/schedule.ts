@@ -112,9 +112,10 @@ export interface DiskFault extends Lasting {
    * `slow`, `hang` and `full` last for the whole duration. `fsync-error`: syncs fail, but not after a restart. `torn-write`: the process
    * crashes during its next write, of which a part survives; the duration counts from there.
    * `corrupt`: a bit on the disk flips, if the groups can survive that. `lost-end`: likewise, but the process is killed, and its log
-   * loses synced bytes at its end; the process is down for the duration.
+   * loses synced bytes at its end; the process is down for the duration. `old-copy`: the disk is copied, and after the duration the
+   * process restarts from that copy, if the groups can survive that and all other processes have heard of its later writes.
    */
-  readonly kind: 'slow' | 'hang' | 'full' | 'fsync-error' | 'torn-write' | 'corrupt' | 'lost-end';
+  readonly kind: 'slow' | 'hang' | 'full' | 'fsync-error' | 'torn-write' | 'corrupt' | 'lost-end' | 'old-copy';
   /** For `slow` and `hang`, `log` affects the snapshots, too. */
   readonly files: DiskFiles;
   /** For `corrupt`: only entries of this group; null for any. */

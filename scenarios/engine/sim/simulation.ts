@@ -62,7 +62,8 @@ export function runSimulation(
   const random = createRandom(options.seed).fork('run');
   const trace = createTrace(clock, undefined, each);
   const leaps = schedule.steps.some((step) => step.fault === 'clock' && step.leapMs > 0);
-  const cluster = createCluster(options, clock, random, trace, planted, checksDurability, leaps, recorder);
+  const marks = schedule.steps.some((step) => step.fault === 'disk' && step.kind === 'old-copy');
+  const cluster = createCluster(options, clock, random, trace, planted, checksDurability, { leaps, marks }, recorder);
   const clients = cluster.checkers.map((checker, group) =>
     createClients({
       group,

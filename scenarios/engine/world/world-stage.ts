@@ -44,6 +44,25 @@ interface DashboardProcess {
 /** The open webhooks by URL. Each takes the body of a message, and returns false to refuse it. */
 export type Webhooks = Map<string, (body: string) => WebhookStatus>;
 
+function pause(world: World, ids: readonly BrokerId[]): Effect {
+  const hit = ids.filter((id) => world.isRunning(id));
+  for (const id of hit) world.pause(id);
+  return { touched: () => hit.length, heal: () => hit.forEach(world.resume) };
+}
+
+/** @param crash ends a broker that is still shutting down when the copy is put back. */
+function copyDisks(world: World, id: BrokerId, crash: (id: BrokerId) => void): Effect {
+  const [data, history] = [world.disk(id).image(), world.historyDisk(id).image()];
+  return {
+    touched: () => 1,
+    heal() {
+      crash(id);
+      world.disk(id).restore(data);
+      world.historyDisk(id).restore(history);
+    },
+  };
+}
+
 export function createWorldStage(world: World, seed: string, webhooks: Webhooks, recorder?: Recorder): Stage {
   const { clock, links } = world;
   const changes = new Subject<MachineChange>();
@@ -136,12 +155,6 @@ export function createWorldStage(world: World, seed: string, webhooks: Webhooks,
     });
   }
 
-  function pause(ids: readonly BrokerId[]): Effect {
-    const hit = ids.filter((id) => world.isRunning(id));
-    for (const id of hit) world.pause(id);
-    return { touched: () => hit.length, heal: () => hit.forEach(world.resume) };
-  }
-
   let viewing: DashboardProcess | null = null;
 
   function startDashboard(): DashboardProcess {
@@ -199,6 +212,8 @@ export function createWorldStage(world: World, seed: string, webhooks: Webhooks,
       case 'crash':
       case 'wipe':
         return down(resolved.brokers as BrokerId[], crash, resolved.type === 'wipe');
+      case 'copy':
+        return copyDisks(world, resolved.broker as BrokerId, crash);
       case 'stop':
         return down(resolved.brokers as BrokerId[], stop, false);
       case 'corrupt': {
@@ -208,7 +223,7 @@ export function createWorldStage(world: World, seed: string, webhooks: Webhooks,
         return { touched: () => damaged.length, heal: effect.heal };
       }
       case 'pause':
-        return pause(resolved.brokers as BrokerId[]);
+        return pause(world, resolved.brokers as BrokerId[]);
       case 'links':
         return effectOf([injectOnLinks(links, resolved)]);
       case 'disk':

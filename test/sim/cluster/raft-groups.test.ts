@@ -29,7 +29,7 @@ function start(cluster: object = {}, seed = 1) {
     note: (event, _member, _group, ...numbers) =>
       void events.push({ at: clock.monotonic(), event, numbers: numbers.map((number) => number ?? 0) }),
   };
-  const sim = createCluster(options, clock, createRandom(seed), trace, {}, true, false);
+  const sim = createCluster(options, clock, createRandom(seed), trace, {}, true, {});
   for (const { number } of sim.processes) sim.start(number);
   let proposals = 0;
 

@@ -14,6 +14,8 @@ export interface CheckedMember {
    * vouches for it: confirms that it has all entries again.
    */
   lost: readonly ShadowEntry[] | null;
+  /** Its disk was damaged or replaced at some time, so others may remember a mark that its log lacks. */
+  mayLackMarks: boolean;
   /** The number of times that it has started. */
   life: number;
   /** Its log was compared with the committed entries up to this index. */
@@ -37,6 +39,7 @@ export function createCheckedMember(entry: Parameters<typeof createLogShadow>[0]
     suspect: false,
     hasDamagedSnapshots: false,
     lost: null,
+    mayLackMarks: false,
     life: 0,
     verified: 0,
     term: 0,

@@ -14,20 +14,15 @@ import { createCommitted } from './committed.ts';
 import { createHistory, type History } from './history.ts';
 import { createLogMatching } from './log-matching.ts';
 import { fingerprint } from './log-shadow.ts';
+import { type Losses, recordLosses } from './losses.ts';
 import { createReadQuorums } from './read-quorums.ts';
 import { createRoleRules } from './role-rules.ts';
 import type { Trace } from '../trace.ts';
 import { rule, Violation } from './violation.ts';
 
-export interface GroupChecker {
+export interface GroupChecker extends Losses {
   /** A member starts or restarts with this log. */
   started(member: number, recovered: RecoveredGroup): void;
-  /** The disk of a member was replaced by an empty one. It may have acknowledged anything before. */
-  wiped(member: number): void;
-  /** The log of a member was damaged. */
-  corrupted(member: number): void;
-  /** The snapshots of a member were damaged. Any later start may find that none of them can be read. */
-  corruptedSnapshots(member: number): void;
   /** A member's log is intact: it has durably recorded that a leader confirmed this, or it found no damage when it started. */
   vouchedFor(member: number): void;
   /** True if the member may have lost acknowledged entries, whether it knows that or not. */
@@ -165,19 +160,7 @@ export function createGroupChecker({
       );
     },
 
-    wiped(member) {
-      const state = at(member);
-      state.lost ??= [...state.shadow.durable.entries];
-      state.suspect = false;
-      state.hasDamagedSnapshots = false;
-      state.shadow.damaged({ term: 0, votedFor: null }, 1, []);
-    },
-
-    corrupted: (member) => void (at(member).suspect = true),
-
-    corruptedSnapshots(member) {
-      at(member).hasDamagedSnapshots = true;
-    },
+    ...recordLosses(checked),
 
     vouchedFor(member) {
       if (at(member).lost !== null) roleRules.repaired(member);

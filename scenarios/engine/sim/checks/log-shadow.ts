@@ -60,6 +60,8 @@ export interface LogShadow {
    * was damaged, truncated entries may be back. Returns 0, or null if it has an entry that was never in the log.
    */
   damaged(hard: ShadowHard, firstIndex: LogIndex, terms: readonly Term[]): number | null;
+  /** @returns a function that puts the log back to what it is now. */
+  copy(): () => void;
 }
 
 const prints = new WeakMap<Uint8Array, number>();
@@ -187,6 +189,14 @@ export function createLogShadow(committed: Committed): LogShadow {
         if (next !== undefined) change(image, next, committed);
       }
       return null;
+    },
+    copy() {
+      const [written, durable, unsynced] = [copyOf(shadow.written), copyOf(shadow.durable), [...pending]];
+      return () => {
+        begin(durable);
+        shadow.written = written;
+        pending = unsynced;
+      };
     },
     damaged(hard, firstIndex, terms) {
       const base = firstIndex - 1;

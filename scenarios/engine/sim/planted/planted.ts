@@ -20,6 +20,8 @@ export interface Planted {
   readonly clock?: (clock: Clock) => Clock;
   /** A member trusts its disk although it was lost. */
   readonly trustsStorage?: true;
+  /** A member does not compare its log with the marks that the others remember. */
+  readonly ignoresMarks?: true;
   /** Replaces the Raft chart. */
   readonly chart?: typeof raftMachine;
   /** Changes messages that a member sends. */

@@ -18,13 +18,14 @@ export function createLogOverDisk(random: Random, options: DiskOptions): SimStor
   const troubles = createDiskTroubles(disk, latency);
   const { segmentBytes, cacheBytes } = options;
   let losses = 0;
+  let lives = 0;
   return {
     open: (clock, failed, warn) =>
       openLog({
         disk: disk.mount(clock),
         directory: '/log',
         clock,
-        random: random.fork('store'),
+        random: random.fork(`store ${++lives}`),
         crc32c,
         warn,
         failed,
@@ -38,6 +39,10 @@ export function createLogOverDisk(random: Random, options: DiskOptions): SimStor
       disk.crash();
     },
     wipe: disk.wipe,
+    copy() {
+      const image = disk.image();
+      return () => disk.restore(image);
+    },
     inject: troubles.inject,
     lift: troubles.lift,
     corrupt: (group) =>

@@ -195,6 +195,7 @@ export function createMemoryStore(random: Random, options: DiskOptions): SimStor
     lift(trouble) {
       if ('factor' in trouble) latency.lift(trouble);
     },
+    copy: () => null,
     corrupt: () => false,
     loseEnd: () => false,
     tear() {},

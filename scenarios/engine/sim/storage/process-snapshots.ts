@@ -19,7 +19,7 @@ import { createLatency } from './latency.ts';
 import { fingerprint, foldEntry } from '../checks/log-shadow.ts';
 import type { DiskOptions } from '../options.ts';
 import type { Planted } from '../planted.ts';
-import { createSimDisk } from './sim-disk.ts';
+import { createSimDisk, type DiskImage } from './sim-disk.ts';
 import type { DiskAwait } from '../schedule.ts';
 import { createDiskTroubles, type DiskTrouble } from './store.ts';
 import { rule } from '../checks/violation.ts';
@@ -31,6 +31,8 @@ export interface SnapshotDisk {
   crash(): void;
   /** Removes everything. */
   wipe(): void;
+  /** @returns a function that puts the files back to what they are now. None of them may be damaged. */
+  copy(): () => void;
   inject(trouble: DiskTrouble): void;
   lift(trouble: DiskTrouble): void;
   /** Flips a bit in a snapshot. @returns false if there is none. */
@@ -73,6 +75,12 @@ export function createSnapshotDisk(
   let opened: SnapshotStore | null = null;
   /** One of the snapshots may be damaged. */
   let corrupted = false;
+
+  function replaceBy(image: DiskImage): void {
+    newestBeforeCrash.clear();
+    corrupted = false;
+    disk.restore(image);
+  }
 
   return {
     open(life, self, groups, { planted, dial, heard, warn, failed }) {
@@ -132,10 +140,10 @@ export function createSnapshotDisk(
       troubles.crashed();
       disk.crash();
     },
-    wipe() {
-      newestBeforeCrash.clear();
-      corrupted = false;
-      disk.wipe();
+    wipe: () => replaceBy(new Map()),
+    copy() {
+      const image = disk.image();
+      return () => replaceBy(image);
     },
     inject: troubles.inject,
     lift: troubles.lift,

@@ -1,7 +1,7 @@
 // The log storage of a simulated process. It survives the process, which opens it at every start.
 import type { GroupId, Millis } from '../../../../src/core/base/ids.ts';
 import type { Clock } from '../../../../src/streams/time/clock.ts';
-import type { LogStore } from '../../../../src/actors/base/stores/log/log-store.ts';
+import type { BrokerLog, LogStore } from '../../../../src/actors/base/stores/log/log-store.ts';
 import type { Latency, Slowness } from './latency.ts';
 import type { DiskAwait } from '../schedule.ts';
 import type { SimDisk } from './sim-disk.ts';
@@ -11,15 +11,20 @@ export type DiskTrouble =
   | (Slowness & { readonly kind: 'slow' | 'hang' })
   | { readonly kind: 'full' | 'fsync-error'; touched: number };
 
+/** The memory store has no runs. */
+export type SimLog = LogStore & Partial<Pick<BrokerLog, 'runs'>>;
+
 export interface SimStore {
   /** @param failed called if the process must end. @param warn called with messages about problems in the log. */
-  open(clock: Clock, failed: (error: Error) => void, warn: (message: string) => void): LogStore;
+  open(clock: Clock, failed: (error: Error) => void, warn: (message: string) => void): SimLog;
   /** Sets the function that is called at each point of a disk operation where the process can crash (awaits.ts). The memory store has none. */
   watch(reached: (kind: DiskAwait) => boolean): void;
   /** The process has crashed. Unsynced writes are lost, completely or in part. */
   crash(): void;
   /** Replaces the disk by an empty one. The process must be down. */
   wipe(): void;
+  /** @returns a function that puts the files back to what they are now; null if this store has no files. */
+  copy(): (() => void) | null;
   inject(trouble: DiskTrouble): void;
   lift(trouble: DiskTrouble): void;
   /** Flips a bit in the log, or only in the entries of one group. @returns false if there is nothing to damage. */

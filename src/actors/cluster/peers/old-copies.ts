@@ -2,7 +2,7 @@
 // other brokers can know. Each remembers the marks of the others' logs (stores/log/runs.ts).
 //
 //   broker                                          another broker
-//     ── heartbeat: the mark of my log ─────────────▶ remembers it, in peers.json
+//     ── heartbeat: the mark of my log ─────────────▶ remembers it, in log/peers.json
 //   is put back to an old copy, and connects
 //     ◀───────────── hello: the marks of your log ──
 //   lacks a mark: has no vote until the leaders have repaired its groups (machines/raft/repair.ts)
