@@ -63,6 +63,11 @@ export type Step = CommonFields &
         readonly target: string | readonly string[];
       }
     | {
+        readonly fault: 'old-copy';
+        /** The brokers, agents or other parts that it affects */
+        readonly target: string | readonly string[];
+      }
+    | {
         readonly fault: 'partition';
         readonly groups: readonly (readonly string[])[];
         readonly direction?: 'both' | 'in' | 'out';

@@ -25,14 +25,14 @@ export function entryOf(index: number, payload: string, term = 1, kind: EntryKin
   return { index, term, kind, payload: new TextEncoder().encode(payload) };
 }
 
-export function openLogOn(disk: Disk, clock: Clock, options: LogOptions = {}): OpenedLog {
+export function openLogOn(disk: Disk, clock: Clock, options: LogOptions = {}, seed = 'log'): OpenedLog {
   const warnings: string[] = [];
   const failures: VedetteError[] = [];
   const log = openLog({
     disk,
     directory: '/log',
     clock,
-    random: createRandom('log'),
+    random: createRandom(seed),
     crc32c,
     warn: (message) => warnings.push(message),
     failed: (error) => failures.push(error),

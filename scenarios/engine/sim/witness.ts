@@ -3,7 +3,7 @@
 import type { BrokerLog, LogStore } from '../../../src/actors/base/stores/log/log-store.ts';
 import { type OldCopies, watchOldCopies } from '../../../src/actors/cluster/peers/old-copies.ts';
 import type { RaftGroup } from '../../../src/actors/cluster/raft/raft-group.ts';
-import type { BrokerId, GroupId } from '../../../src/core/base/ids.ts';
+import type { BrokerId } from '../../../src/core/base/ids.ts';
 import type { BrokerHeartbeat, LogMark } from '../../../src/streams/envelope.ts';
 import type { Clock } from '../../../src/streams/time/clock.ts';
 import type { ProcessPorts } from './process.ts';
@@ -49,10 +49,13 @@ export function createWitness({ number, names, groups, checkers, needs, planted 
   const newestHeard = new Map<BrokerId, number>();
   const savedMarksOf = (other: BrokerId) => new Map(note.marks).get(other) ?? [];
 
-  function distrust(group: GroupId, members: readonly RaftGroup[]): void {
-    checkers[groups.indexOf(group)]?.distrusted(number);
-    members.find(({ id }) => id === group)?.distrust();
-  }
+  const watched = (member: RaftGroup) => ({
+    status: member.status,
+    distrust() {
+      checkers[groups.indexOf(member.id)]?.distrusted(number);
+      member.distrust();
+    },
+  });
 
   return {
     self,
@@ -62,7 +65,7 @@ export function createWitness({ number, names, groups, checkers, needs, planted 
         log,
         runs,
         file: { read: () => note, write: (written) => void (note = written) },
-        member: (group) => ({ distrust: () => distrust(group, members) }),
+        member: (group) => members.filter(({ id }) => id === group).map(watched)[0],
         isReplicated: () => true,
         peerCount: () => names.length - 1,
         clock,

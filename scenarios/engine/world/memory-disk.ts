@@ -58,7 +58,7 @@ export function createMemoryDisk(
       flush();
       sim.damage(path, position, change);
     },
-    size: (path) => (disk.exists(path) ? disk.open(path, 'read').size() : 0),
+    size: (path) => (sim.paths().includes(path) ? disk.open(path, 'read').size() : 0),
     copy() {
       const twin = createMemoryDisk(clock, syncMs, disk.freeBytes, random);
       twin.restore(image());

@@ -30,7 +30,7 @@ import { createClusterDirectory } from './create-directory.ts';
 import { createClusterView } from '../cluster/control/cluster-view.ts';
 import { createControlGroup } from '../cluster/control/control-group.ts';
 import { createFeatureSwitch } from '../cluster/control/feature-switch.ts';
-import { checkFounding, foundingDigest } from '../cluster/control/founding-settings.ts';
+import { checkFounding } from '../cluster/control/founding-settings.ts';
 import { filedCountersOf } from './filed-counters.ts';
 import { handOver } from './handover.ts';
 import { measureQueries } from './measured-service.ts';
@@ -38,7 +38,8 @@ import { createHostHeartbeats } from '../storage/ingest/host-heartbeats.ts';
 import { createLayouts } from '../cluster/shard/placement/layout.ts';
 import { openPeerInbox } from './peer-inbox.ts';
 import { createBrokerLinks } from '../cluster/peers/broker-links.ts';
-import { createPeers } from '../cluster/peers/create-peers.ts';
+import { connectPeers } from './broker-peers.ts';
+import type { RaftGroup } from '../cluster/raft/raft-group.ts';
 import type { Peers } from '../cluster/peers/peers.ts';
 import { splitPeerMessages } from '../cluster/peers/peer-messages.ts';
 import { createRaftGroups } from '../cluster/peers/raft-groups.ts';
@@ -78,41 +79,20 @@ const storedIfAlone = ({ identity, history }: BrokerPorts, shard: ShardId): LogI
 function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
   const clock = stops.add(createCheckedClock(given));
   const ports = { ...given, clock };
-  const { id, grpcAddress, httpAddress, zone, random, inspector, log, identity, say, warn } = ports;
-  const { founding, memberList } = identity.identity;
+  const { id, grpcAddress, httpAddress, random, inspector, log, identity, say, warn } = ports;
+  const { founding } = identity.identity;
   const founders = checkFounding(founding);
-  /** Identifies this process, so that the others can detect a second one that runs on a copy of its data directory. */
-  const runId = random.fork('run').integer(0, 0xffff_ffff).toString(16);
   const hasLeft = new ReplaySubject<void>(1);
   const cluster = new BehaviorSubject<ClusterId | null>(identity.identity.cluster || null);
   const lifecycle = createLifecycle({ id, clusterId: () => cluster.value, clock, inspector });
   const { fail, state } = lifecycle;
   const formats = { isHeld: ports.holdsFormats === true, readable: ports.readsFormats };
-  const features = createFeatureSwitch({ self: id, identity, ...formats, peers: () => peers, say, fail });
-  const peers: Peers = createPeers({
-    self: id,
-    members: new Map(Object.entries(memberList.members) as [BrokerId, string][]),
-    hello: () => ({
-      broker: id,
-      incarnation: identity.identity.incarnation,
-      cluster: identity.identity.cluster,
-      founding: foundingDigest(founding),
-      grpcAddress,
-      httpAddress,
-      zone,
-      membersIndex: identity.identity.memberList.index,
-      runId,
-      features: features.forHello(),
-    }),
-    heardOfFeatures: (enabled) => features.adopt(enabled),
-    transport: ports.peers,
-    clock,
-    random: random.fork('peers'),
-    inspector,
-    warn,
-    refused: (error, isRemoved) => (isRemoved ? upkeep.removed(error.message) : fail(error)),
+  const features = createFeatureSwitch({ self: id, identity, ...formats, peers: (): Peers => peers, say, fail });
+  const { peers, oldCopies } = connectPeers(ports, stops, {
+    features,
+    member: (group): RaftGroup | undefined => raft.groups.get(group),
+    refused: (error, isRemoved): void => (isRemoved ? upkeep.removed(error.message) : fail(error)),
   });
-  stops.add(peers);
   const messages = stops.add(splitPeerMessages(peers.messages, warn));
 
   const snapshots = createBrokerSnapshots({
@@ -138,6 +118,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     sendHeartbeat: (to, heartbeat) => peers.send(to, heartbeat),
     peerCount: () => peers.views.length,
     patienceMs: () => parts.pacing.patienceMs(),
+    oldCopies,
     options: ports.raft,
     snapshots,
     warn,

@@ -109,6 +109,8 @@ test('scenarios run on real processes, and can be recorded', async () => {
       checkLive(another, `${name}.yaml`, true);
       passes(await runOn(servers, another));
     }
+    // At its own pace, because the brokers must have time to save what they know of the copy.
+    passes(await runOn(servers, patient(await loadScenario('scenarios/old-copy.yaml'))));
   } finally {
     await servers.stop();
   }
@@ -117,6 +119,8 @@ test('scenarios run on real processes, and can be recorded', async () => {
 test('steps that destroy data are refused on an existing cluster', async () => {
   const scenario = await loadScenario('scenarios/wiped-broker.yaml');
   assert.throws(() => checkLive(scenario, 'x.yaml', false), /steps\[0\] \(wipe leader for 2s\): it destroys data/);
+  const copy = await loadScenario('scenarios/old-copy.yaml');
+  assert.throws(() => checkLive(copy, 'x.yaml', false), /old-copy broker-3 for 11s\): it destroys data/);
   const redis = await loadScenario('scenarios/redis-down.yaml');
   assert.throws(() => checkLive(redis, 'x.yaml', false), /cluster\.storage: redis cannot be used with --attach/);
   assert.throws(() => checkLive({ ...redis, apply: ['a.yml'] }, 'x.yaml', false), /apply cannot be used with --attach/);

@@ -142,7 +142,7 @@ test('a single broker that starts on a full disk answers queries, refuses writes
   const before = await report(world, 'h', 3_000);
   for (let start = 0; start < 2; start++) {
     world.crash(id);
-    Object.assign(world.disk(id), { noSpace: true, freeBytes: 0 });
+    world.diskFaults(id).inject({ kind: 'full' });
     world.start(id);
     await world.advance(3_000);
     assert.equal((await readRows(world, 'h', id)).length, before);

@@ -46,6 +46,8 @@ const STEPS: readonly string[] = [
   'fault: disk, target: leader, kind: corrupt, group: shard-0, for: 0ms',
   'fault: disk, target: leader, kind: lost-end, for: 10ms',
   'fault: disk, target: follower, kind: lost-end, for: 300ms',
+  'fault: disk, target: leader, kind: old-copy, for: 1050ms',
+  'fault: disk, target: follower, kind: old-copy, for: 1050ms',
   'fault: clock, target: leader, drift-ppm: 100000, for: 800ms',
   'fault: clock, target: leader, drift-ppm: -100000, for: 800ms',
   'fault: clock, target: leader, skew: -1h, for: 800ms',

@@ -41,6 +41,7 @@ const byOutcome: Record<Exclude<PlantedBug, 'wallClockMeasures'>, Expectation> =
   snapshotLosesMembership: { rules: durability, seed: 668 },
   snapshotRenamedUnsynced: { rules: ['no member fails', 'complete snapshots survive'], seed: 1 },
   voteFromAmnesia: { rules: durability, seed: 6 },
+  voteFromOldCopy: { rules: durability, seed: 281 },
   vouchTooEarly: { rules: ['a vouch follows a commit'], seed: 6 },
   readWithoutQuorum: { rules: ['a quorum confirms each read'], seed: 1 },
   readBeforeNoop: { rules: ['reads see all acknowledged writes'], seed: 56 },

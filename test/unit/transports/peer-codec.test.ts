@@ -179,6 +179,7 @@ test('hellos, refusals, requests, responses and host heartbeats are the same aft
       zone: 'z',
       membersIndex: 3,
       runId: 'b',
+      marks: [{ run: 2, id: 0xffff_ffff, batches: 0, groups: ['control', 'shard-3'] }],
     },
     {
       kind: 'hello',
@@ -300,6 +301,7 @@ test('broker heartbeats are the same after decoding', () => {
               .map(withoutUndefined),
           ),
           restMs: fc.constantFrom(400, undefined),
+          mark: fc.constantFrom({ run: 2, id: 7, batches: 9, groups: ['shard-0' as const] }, undefined),
           isFull: fc.constantFrom(true, undefined),
         })
         .map(withoutUndefined),

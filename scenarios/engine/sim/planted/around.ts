@@ -44,6 +44,7 @@ export function groupWith(group: RaftGroup, change: Partial<RaftGroup>): RaftGro
     changeMembership: (seen, target, timeoutMs, done) => group.changeMembership(seen, target, timeoutMs, done),
     transfer: (to, done) => group.transfer(to, done),
     trust: () => group.trust(),
+    distrust: () => group.distrust(),
     stop: () => group.stop(),
     ...change,
   };

@@ -41,6 +41,7 @@ export interface LostDisksPorts {
 }
 
 const NAMED_MAX = 3;
+const NO_OLD_COPY = ' as it was last. If you have only an old copy, see "vedette cluster recover --help"';
 
 export function createLostDisks(ports: LostDisksPorts): LostDisks {
   const { self, groups, changes, peers, isFounded, clock, warn } = ports;
@@ -84,7 +85,7 @@ export function createLostDisks(ports: LostDisksPorts): LostDisks {
     }
     return [...stoppedBy].map(
       ([brokers, ids]) =>
-        `${shortList(ids, NAMED_MAX)} ${ids.length === 1 ? 'is' : 'are'} stopped: ${brokers.includes(' and ') ? `${brokers} lost their disks. Restore one of their data directories` : `${brokers} lost its disk. Restore its data directory`}`,
+        `${shortList(ids, NAMED_MAX)} ${ids.length === 1 ? 'is' : 'are'} stopped: ${brokers.includes(' and ') ? `${brokers} lost their disks. Restore one of their data directories` : `${brokers} lost its disk. Restore its data directory`}${NO_OLD_COPY}`,
     );
   }
 
@@ -116,7 +117,7 @@ export function createLostDisks(ports: LostDisksPorts): LostDisks {
       const lostGroups = uncertainOf(self);
       if (lostGroups.length === 0 && groups.get('control')?.status.leader !== null) return [];
       if (!isFounded()) return lostGroups.length === 0 ? [] : ['waiting for the other founders'];
-      const waiting = `the disk of ${self} was lost or damaged: the leaders of ${shortList(lostGroups, NAMED_MAX)} are repairing it`;
+      const waiting = `the disk of ${self} was lost or damaged, or is an old copy: the leaders of ${shortList(lostGroups, NAMED_MAX)} are repairing it`;
       return [...(lostGroups.length === 0 ? [] : [waiting]), ...describeStopped()];
     },
     receive: (from, { uncertain }) => void uncertainOfOthers.set(from, uncertain),

@@ -44,7 +44,7 @@ export interface OldCopiesPorts {
   readonly runs: LogRuns;
   readonly file: NoteFile;
   /** This broker's member of a group, if it runs. */
-  readonly member: (group: GroupId) => Pick<RaftGroup, 'distrust'> | undefined;
+  readonly member: (group: GroupId) => Pick<RaftGroup, 'distrust' | 'status'> | undefined;
   /** False for a group that never has a second replica. Nobody could repair it, so it continues with what it has. */
   readonly isReplicated: (group: GroupId) => boolean;
   /** The number of other brokers. */
@@ -76,6 +76,12 @@ function withNewest(marks: readonly LogMark[], newest: LogMark): LogMark[] {
   return [...earlier, newest].filter(({ groups }) => groups.length > 0);
 }
 
+function warningOf(peer: BrokerId, isLate: boolean): string {
+  const found = `the data directory is an old copy: ${peer} knows of later writes to it`;
+  const harm = isLate ? '. This broker was at work before it learned that, so some of these writes may be lost' : '';
+  return `${found}${harm}. It does not vote or acknowledge writes until the leaders have repaired it`;
+}
+
 export function watchOldCopies(ports: OldCopiesPorts): OldCopies {
   const { log, runs, file, clock } = ports;
   const remembered = read(file);
@@ -99,10 +105,9 @@ export function watchOldCopies(ports: OldCopiesPorts): OldCopies {
     if (lost.length === 0) return;
     // A new or damaged disk lacks the marks, too, and has no vote already.
     const voting = runs.mark()?.groups ?? lost;
-    if (lost.some((group) => voting.includes(group)))
-      ports.warn(
-        `the data directory is an old copy: ${peer} knows of later writes to it. This broker does not vote or acknowledge writes until the leaders have repaired it`,
-      );
+    const members = lost.filter((group) => voting.includes(group)).map(ports.member);
+    const isLate = members.some((member) => member !== undefined && member.status.leader !== null);
+    if (members.length > 0) ports.warn(warningOf(peer, isLate));
     let writes = lost.length;
     for (const group of lost) {
       distrusted.add(group);

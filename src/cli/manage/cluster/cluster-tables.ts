@@ -92,7 +92,7 @@ function repairLines(brokers: ClusterStatus['brokers']): string {
       const named = shortList(groups, NAMED_MAX);
       return paint(
         'yellow',
-        `the disk of ${id} was lost or damaged; it does not vote in ${groups.length} groups until they are repaired: ${named}\n`,
+        `the disk of ${id} was lost or damaged, or is an old copy; it does not vote in ${groups.length} groups until they are repaired: ${named}\n`,
       );
     })
     .join('');
