@@ -140,9 +140,9 @@ test('a single broker writes all new rows to its history, also if that reaches b
 test('a single broker that starts on a full disk answers queries, refuses writes, and takes them when there is space', async () => {
   const [world, id] = await single();
   const before = await report(world, 'h', 3_000);
+  const full = world.diskFaults(id).inject({ kind: 'full' });
   for (let start = 0; start < 2; start++) {
     world.crash(id);
-    world.diskFaults(id).inject({ kind: 'full' });
     world.start(id);
     await world.advance(3_000);
     assert.equal((await readRows(world, 'h', id)).length, before);
@@ -155,7 +155,7 @@ test('a single broker that starts on a full disk answers queries, refuses writes
   await outcomeOf(world, token);
   await assert.rejects(token, { code: 'UNAVAILABLE', message: /the disk is full/ });
 
-  Object.assign(world.disk(id), { noSpace: false, freeBytes: 2 ** 40 });
+  full.lift();
   await world.advance(5_000);
   const [after] = await stopSettled(world, [agent]);
   world.crash(id);
@@ -167,7 +167,7 @@ test('a single broker that starts on a full disk answers queries, refuses writes
 test('if only the leader has space, senders learn whose disks are full', async () => {
   const world = await started(1, 3, 1);
   const [, ...full] = world.ids;
-  for (const id of full) Object.assign(world.disk(id), { noSpace: true, freeBytes: 0 });
+  for (const id of full) world.diskFaults(id).inject({ kind: 'full' });
   await world.advance(3_000);
   const { warnings } = startAgent(world, 'h', 1);
   await world.advance(5_000);

@@ -131,7 +131,10 @@ test('losses of power make no old copy, and neither does a witness that is an ol
   world.crash(B);
   world.start(B, { disk: copy });
   await allAreReady(world);
-  assert.deepEqual(warningsOf(world).map((line) => line.split(':')[0]), [B]);
+  assert.deepEqual(
+    warningsOf(world).map((line) => line.split(':')[0]),
+    [B],
+  );
 });
 
 test('two old copies stop the groups, until one of the brokers gets its newest directory back', async () => {
