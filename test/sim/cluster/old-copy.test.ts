@@ -71,10 +71,11 @@ test('a copy of a stopped broker waits for the one that has the rows, although i
   assert.equal(warningsOf(world).length, 1);
 });
 
-test('a copy of a running broker has no vote either, also after it has lost power', async () => {
+test('a copy of a running, idle broker has no vote either, also after it has lost power', async () => {
   const world = await started(2, 3, 1);
+  await world.advance(5_000);
   const copy = world.disk(C).copy();
-  await report(world, 'before');
+  await world.advance(2_500);
   const rows = await writeWithoutB(world);
   world.start(B);
   world.start(C, { disk: copy });

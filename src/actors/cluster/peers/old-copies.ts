@@ -13,6 +13,8 @@
 //   2. A broker that had no connection takes part in no election until all others have said hello, or for HELLOS_MS. The one that knows
 //      may answer last.
 //   3. What is remembered may be behind, but is never ahead: a damaged file counts as empty.
+//   4. While a broker is connected, its log gets a batch at least every IDLE_MS. Otherwise a copy of an idle broker would not fall behind
+//      until the next write, which the broker that must know of it may not live to see.
 import { crc32c } from '../../../core/base/crc32c.ts';
 import type { BrokerId, GroupId, Millis } from '../../../core/base/ids.ts';
 import { NEVER } from '../../../machines/raft/context.ts';
@@ -56,6 +58,7 @@ export interface OldCopiesPorts {
 type Remembered = Map<BrokerId, readonly LogMark[]>;
 
 const HELLOS_MS: Millis = 1_000;
+const IDLE_MS: Millis = 1_000;
 /** A mark that has only more batches is saved this much later, or when its connection ends. */
 const SAVE_MS: Millis = 1_000;
 /** The file keeps the brokers that were heard last. Removed ones stay, so that a new broker with their id numbers its runs after theirs. */
@@ -82,9 +85,23 @@ function warningOf(peer: BrokerId, isLate: boolean): string {
   return `${found}${harm}. It does not vote or acknowledge writes until the leaders have repaired it`;
 }
 
+/** @returns a function to call with the current mark, from time to time (invariant 4). */
+function createNudge({ log, clock }: OldCopiesPorts): (mark: LogMark) => void {
+  let last: LogMark | null = null;
+  let dueAt: Millis = 0;
+  return (mark) => {
+    if (mark !== last) [last, dueAt] = [mark, clock.monotonic() + IDLE_MS];
+    const [group] = mark.groups;
+    if (group === undefined || clock.monotonic() < dueAt) return;
+    dueAt = Number.POSITIVE_INFINITY;
+    log.write({ group }, () => {});
+  };
+}
+
 export function watchOldCopies(ports: OldCopiesPorts): OldCopies {
   const { log, runs, file, clock } = ports;
   const remembered = read(file);
+  const nudge = createNudge(ports);
   /** The connected brokers, each with the last mark that it was sent. */
   const told = new Map<BrokerId, LogMark | null>();
   let hellosDueAt: Millis = NEVER;
@@ -124,7 +141,9 @@ export function watchOldCopies(ports: OldCopiesPorts): OldCopies {
     check,
     withMark(peer, heartbeat) {
       const mark = distrusted.size === 0 ? runs.mark() : null;
-      if (mark === null || mark === told.get(peer) || !told.has(peer)) return heartbeat;
+      if (mark === null || !told.has(peer)) return heartbeat;
+      nudge(mark);
+      if (mark === told.get(peer)) return heartbeat;
       told.set(peer, mark);
       return { ...heartbeat, mark };
     },
