@@ -11,7 +11,6 @@ import { disturbClocks } from './clocks.ts';
 import { chooseBrokers } from './choose-brokers.ts';
 import type { Observed } from './facts.ts';
 import { startQueries, startRows } from './load.ts';
-import { oldCopies } from './old-copy.ts';
 import type { OneAtATime } from './one-at-a-time.ts';
 import { askStatus, type Effect, NO_EFFECT, type ResolvedFault, type Stage, together } from './stage.ts';
 import type { Services } from './services.ts';
@@ -54,6 +53,20 @@ function applyToHost(host: ScenarioHost, how: 'crash' | 'pause'): Effect {
   if (how === 'pause') host.clock?.pause();
   else host.crash();
   return { touched: () => 1, heal: () => (how === 'pause' ? host.clock?.resume() : host.start()) };
+}
+
+/** Copies disks. At the end, each broker is killed and starts from its copy. If another fault keeps it down, it starts when that one ends. */
+async function oldCopies(stage: Stage, brokers: readonly string[], oneAtATime: OneAtATime) {
+  async function begin(broker: string): Promise<Effect> {
+    const copy = await stage.applyFault({ type: 'copy', broker });
+    async function heal(): Promise<void> {
+      const down = await oneAtATime(broker, 'crash', () => stage.applyFault({ type: 'crash', brokers: [broker] }));
+      await copy.heal();
+      await down.heal();
+    }
+    return { ...copy, heal };
+  }
+  return { victims: brokers, effect: together(await Promise.all(brokers.map(begin))) };
 }
 
 /** The operations that a fault affects, in the singular. */

@@ -52,7 +52,8 @@ function pause(world: World, ids: readonly BrokerId[]): Effect {
 
 /** @param crash ends a broker that is still shutting down when the copy is put back. */
 function copyDisks(world: World, id: BrokerId, crash: (id: BrokerId) => void): Effect {
-  const [data, history] = [world.disk(id).image(), world.historyDisk(id).image()];
+  const data = world.disk(id).image();
+  const history = world.historyDisk(id).image();
   return {
     touched: () => 1,
     heal() {

@@ -7,7 +7,9 @@ import type { World } from '../../../scenarios/engine/world/world.ts';
 import type { BrokerId } from '../../../src/core/base/ids.ts';
 import { allReady, readRows, startAgent, started, stopSettled } from '../../support/scenes.ts';
 
-const [A, B, C] = ['broker-1', 'broker-2', 'broker-3'] as BrokerId[] as [BrokerId, BrokerId, BrokerId];
+const A = 'broker-1' as BrokerId;
+const B = 'broker-2' as BrokerId;
+const C = 'broker-3' as BrokerId;
 
 async function report(world: World, host: string): Promise<number> {
   const { agent } = startAgent(world, host, 1, 200);

@@ -191,7 +191,9 @@ export function createLogShadow(committed: Committed): LogShadow {
       return null;
     },
     copy() {
-      const [written, durable, unsynced] = [copyOf(shadow.written), copyOf(shadow.durable), [...pending]];
+      const written = copyOf(shadow.written);
+      const durable = copyOf(shadow.durable);
+      const unsynced = [...pending];
       return () => {
         begin(durable);
         shadow.written = written;

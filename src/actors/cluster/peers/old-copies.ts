@@ -90,7 +90,8 @@ function createNudge({ log, clock }: OldCopiesPorts): (mark: LogMark) => void {
   let last: LogMark | null = null;
   let dueAt: Millis = 0;
   return (mark) => {
-    if (mark !== last) [last, dueAt] = [mark, clock.monotonic() + IDLE_MS];
+    if (mark !== last) dueAt = clock.monotonic() + IDLE_MS;
+    last = mark;
     const [group] = mark.groups;
     if (group === undefined || clock.monotonic() < dueAt) return;
     dueAt = Number.POSITIVE_INFINITY;
