@@ -7,7 +7,7 @@ import { AssertionError } from '../core/base/assert.ts';
 import { VedetteError } from '../core/base/errors.ts';
 import { callerLeft } from './run-work.ts';
 
-export interface BugHandlers {
+interface BugHandlers {
   readonly log: (error: unknown) => void;
   /** Must not throw: the libraries between a request and its handler would catch that, and go on. */
   readonly endProcess: (error: AssertionError) => void;

@@ -1,7 +1,7 @@
 // level: slow
 // watchdog: 180s
 // Bad requests to a real dashboard and three real brokers. Each gets an answer, and every process lives on.
-// FUZZ_INPUTS and FUZZ_SEED make a longer run, or another one.
+// FUZZ_SEED chooses other inputs. For more of them, set FUZZ_INPUTS, and run this file by itself, without the watchdog.
 import { status } from '@grpc/grpc-js';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

@@ -14,7 +14,7 @@ export const INHERITED = 'inherited';
 
 const writtenSecurity = ({ searchParams }: URL): string | undefined => searchParams.getAll('security').at(-1);
 
-export const isInherited = (url: URL): boolean => writtenSecurity(url) === INHERITED;
+const isInherited = (url: URL): boolean => writtenSecurity(url) === INHERITED;
 
 export function securityOf(url: URL): Security {
   if (url.protocol === 'smtps:') return 'tls';
