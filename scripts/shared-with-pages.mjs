@@ -9,6 +9,7 @@ export const SHARED_WITH_PAGES = [
   'src/core/alerts/on-call/drill-text.ts',
   'src/core/alerts/on-call/duty-text.ts',
   'src/core/alerts/rules/tested-text.ts',
+  'src/core/base/bounded-map.ts',
   'src/core/base/cached.ts',
   'src/core/base/collections.ts',
   'src/core/base/errors.ts',

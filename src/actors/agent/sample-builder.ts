@@ -2,6 +2,7 @@
 // time, so each series is only compared with the one at the same position in the last sample.
 //
 // Invariant: brokers accept every sample. They would refuse a whole row for one series, so such a series is left out here.
+import { BoundedMap } from '../../core/base/bounded-map.ts';
 import { roundTo } from '../../core/base/text/decimals.ts';
 import { problemWithSeries } from '../../core/data/model/frame-check.ts';
 import type { SeriesDefinition } from '../../core/data/model/frame.ts';
@@ -125,19 +126,18 @@ function selectAccepted(all: readonly SeriesDefinition[], urgent: readonly boole
   return { kept: kept.sort((a, b) => a.position - b.position), problems };
 }
 
-/** Label sets of containers and network interfaces that are gone are never used again, so all are forgotten when there are this many. */
+/** Label sets of containers and network interfaces that are gone are never used again, so only this many are kept. */
 const LABEL_SETS_MAX = 10_000;
 
 /** Returns a function that makes a label set from the values of these keys. It reuses the sets from sample to sample. @param keys sorted. */
 export function labelSets(
   ...keys: readonly string[]
 ): (...values: readonly string[]) => Readonly<Record<string, string>> {
-  const sets = new Map<string, Readonly<Record<string, string>>>();
+  const sets = new BoundedMap<string, Readonly<Record<string, string>>>(LABEL_SETS_MAX);
   return (...values) => {
     const id = values.join('\0');
     let set = sets.get(id);
     if (set === undefined) {
-      if (sets.size >= LABEL_SETS_MAX) sets.clear();
       set = Object.fromEntries(keys.map((key, at) => [key, values[at] ?? '']));
       sets.set(id, set);
     }

@@ -1,5 +1,6 @@
 // How the values of a column are shown: the settings of its panel and of the overrides that choose it.
 import { createSignal } from 'solid-js';
+import { BoundedMap } from '../../../src/core/base/bounded-map.ts';
 import { cached } from '../../../src/core/base/cached.ts';
 import type { Look, Mapping, Override } from '../../../src/core/features/saved-dashboards/model.ts';
 import { compilePattern, type Pattern, patternsIn } from '../../../src/core/features/saved-dashboards/patterns.ts';
@@ -13,14 +14,13 @@ import { scaleOf } from './units.ts';
 const NOTHING: Pattern = { test: () => false, matches: () => [], replace: (text) => text };
 const PATTERNS_MAX = 20_000;
 /** Each cell of a table asks for the same few patterns. */
-const patterns = new Map<string, Pattern>();
+const patterns = new BoundedMap<string, Pattern>(PATTERNS_MAX);
 /** The patterns that have failed, with the reasons. They are not run again. */
 const [failures, setFailures] = createSignal(new Map<string, string>(), { equals: false });
 
 /** A missing one matches nothing, and so does one that has failed. `patternProblems` then says so. */
 export function patternOf(source: string | undefined): Pattern {
   if (source === undefined) return NOTHING;
-  if (patterns.size > PATTERNS_MAX) patterns.clear();
   return cached(patterns, source, () => {
     let pattern: Pattern | undefined;
     const attempt = <Result>(use: (pattern: Pattern) => Result): Result => {

@@ -6,6 +6,7 @@
 // Invariants
 //   1. Sampling never waits for this, and sending never waits for `journalctl`.
 //   2. The brokers learn of every new failure and of its end, even without lines. So they drop the lines of the one before.
+import { BoundedMap } from '../../../core/base/bounded-map.ts';
 import { describeError, unavailable } from '../../../core/base/errors.ts';
 import type { HostId, Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
@@ -191,7 +192,7 @@ export function startLastWords(ports: LastWordsPorts): LastWords {
   const journal = createJournal(ports, stopping.signal);
   const failures = new Map<string, Failure>();
   /** The time of the newest line of each unit's last failure. */
-  const lastLineMs = new Map<string, Millis>();
+  const lastLineMs = new BoundedMap<string, Millis>(limits.agent.notableMax);
   let before = { knowsUnits: false, kills: Number.NaN, timestamp: 0 };
   let killedAt = 0;
 
@@ -238,9 +239,7 @@ export function startLastWords(ports: LastWordsPorts): LastWords {
 
   function end(unit: string, { afterMs, lines }: Failure): void {
     failures.delete(unit);
-    lastLineMs.delete(unit);
     lastLineMs.set(unit, lines?.at(-1)?.atMs ?? afterMs);
-    if (lastLineMs.size > limits.agent.notableMax) lastLineMs.delete(lastLineMs.keys().next().value ?? '');
     outbox.add(unit, { isOver: true });
   }
 

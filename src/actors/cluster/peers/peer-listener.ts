@@ -3,6 +3,7 @@
 // Invariants
 //   1. The number of streams without a hello is limited. More are refused at once.
 //   2. The reason for refusing a caller is logged once, not at each attempt.
+import { BoundedMap } from '../../../core/base/bounded-map.ts';
 import type { PeerHello, PeerMessage } from '../../../streams/envelope.ts';
 import type { Wire } from '../../../streams/wire.ts';
 import type { RefusalReason } from './handshake.ts';
@@ -32,7 +33,7 @@ export function createPeerListener<Link>(ports: PeerListenerPorts<Link>): PeerLi
   /** Streams that have not sent a hello yet. */
   const pendingStreams = new Set<PeerStream>();
   /** The last logged reason for each caller. */
-  const loggedReasons = new Map<string, string>();
+  const loggedReasons = new BoundedMap<string, string>(pendingStreamsMax);
 
   function admit(stream: PeerStream, message: PeerMessage, remoteAddress: string): Link | null {
     pendingStreams.delete(stream);
@@ -45,8 +46,6 @@ export function createPeerListener<Link>(ports: PeerListenerPorts<Link>): PeerLi
 
   function refuse(stream: PeerStream, remoteAddress: string, { code, reason }: RefusalReason): null {
     const caller = callerOf(remoteAddress);
-    // Keep the map small, at the cost of logging a reason a second time.
-    if (loggedReasons.size >= pendingStreamsMax) loggedReasons.clear();
     if (loggedReasons.get(caller) !== reason) warn(`refused a peer at ${remoteAddress}: ${reason}`);
     loggedReasons.set(caller, reason);
     stream.send({ kind: 'refusal', code, reason });

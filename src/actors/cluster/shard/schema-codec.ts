@@ -1,5 +1,6 @@
 // Schemas in proposals, log entries and snapshots (SchemaSeries in log.proto). One that has a `change` is written as that if the reader knows
 // its base.
+import { BoundedMap } from '../../../core/base/bounded-map.ts';
 import { cached } from '../../../core/base/cached.ts';
 import type { InternSchema } from '../../../core/data/model/frame-check.ts';
 import type { Schema, SchemaChange, SeriesDefinition } from '../../../core/data/model/frame.ts';
@@ -13,12 +14,12 @@ import { asBuffer, UnknownSchema } from './rows-codec.ts';
 export const usableChange = ({ change }: Schema, isKnown: (hash: string) => boolean): SchemaChange | undefined =>
   change !== undefined && isKnown(change.baseHash) ? change : undefined;
 
+const DECODED_MAX = 2_048;
 /**
  * Recent definitions by their bytes. Hosts have mostly the same series, and decoding them for each host would be most of the work of a restart.
  * Larger schemas and definitions would only displace these.
  */
-const decoded = new Map<string, SeriesDefinition>();
-const DECODED_MAX = 2_048;
+const decoded = new BoundedMap<string, SeriesDefinition>(DECODED_MAX);
 const DECODED_BYTES_MAX = 256;
 
 const encodeOne = (series: SeriesDefinition): Uint8Array => vedette.v1.Series.encode(seriesToProto(series)).finish();
@@ -26,7 +27,6 @@ const decodeOne = (bytes: Uint8Array): SeriesDefinition => seriesFromProto(vedet
 
 function recognize(bytes: Uint8Array): SeriesDefinition {
   if (bytes.length > DECODED_BYTES_MAX) return decodeOne(bytes);
-  if (decoded.size >= DECODED_MAX) decoded.clear();
   return cached(decoded, asBuffer(bytes).toString('latin1'), () => decodeOne(bytes));
 }
 

@@ -1,5 +1,6 @@
 // Reduces the rows in memory. `plan` turns a request into a job for `reduce` (core/data/compute/job.ts). It runs on the main thread, so it only
 // looks at hosts and schemas. `reduce` finds the chunks itself.
+import { BoundedMap } from '../../../core/base/bounded-map.ts';
 import { cached } from '../../../core/base/cached.ts';
 import type { Schema, SeriesDefinition } from '../../../core/data/model/frame.ts';
 import type { HostId } from '../../../core/base/ids.ts';
@@ -191,21 +192,14 @@ function* describeSeries({ metrics, by }: ReduceRequest, memory: WindowMemory, o
 /** Returns work if it has not seen the schema yet. */
 type ColumnMatcher = (schema: Schema) => readonly number[] | Work<readonly number[]>;
 
-/** Recently used selectors with their matching columns. There may be as many schemas as hosts, so matching is worth caching. */
-const selections = new Map<string, ColumnMatcher>();
 /** The built-in rules have about 40. If the rules have more than fit, each evaluation matches all schemas again. */
 const SELECTIONS_MAX = 256;
+/** Recently used selectors with their matching columns. There may be as many schemas as hosts, so matching is worth caching. */
+const selections = new BoundedMap<string, ColumnMatcher>(SELECTIONS_MAX);
 const NO_COLUMNS: readonly number[] = [];
 
 function columnMatcher(metrics: readonly string[]): ColumnMatcher {
-  const text = JSON.stringify(metrics);
-  const known = selections.get(text);
-  const matcher = known ?? compile(metrics);
-  selections.delete(text);
-  selections.set(text, matcher);
-  const [oldest = ''] = selections.keys();
-  if (selections.size > SELECTIONS_MAX) selections.delete(oldest);
-  return matcher;
+  return selections.recall(JSON.stringify(metrics), () => compile(metrics));
 }
 
 function compile(metrics: readonly string[]): ColumnMatcher {

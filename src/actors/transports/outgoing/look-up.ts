@@ -4,6 +4,7 @@
 //       └─ it is slow ─▶ hosts file and DNS ─▶
 //              └─ they are slow ─▶ the system's recent answer
 import { setTimeout } from 'node:timers/promises';
+import { BoundedMap } from '../../../core/base/bounded-map.ts';
 import { cached } from '../../../core/base/cached.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { whenAborted } from '../../../streams/run-work.ts';
@@ -15,14 +16,13 @@ export function createLookUp(sources: NameSources): Names['addressesOf'] {
   const names = createNames({ ...sources, askSystem: () => Promise.resolve([]) });
   // The system's look-ups cannot be cancelled, so those of one name would pile up.
   const running = new Map<string, Promise<string[]>>();
-  const recent = new Map<string, { readonly addresses: string[]; readonly at: number }>();
+  const recent = new BoundedMap<string, { readonly addresses: string[]; readonly at: number }>(recentMax);
 
   async function askSystem(host: string): Promise<string[]> {
     const addresses = await sources.askSystem(host).finally(() => {
       running.delete(host);
       recent.delete(host);
     });
-    if (recent.size >= recentMax) recent.clear();
     recent.set(host, { addresses, at: performance.now() });
     return addresses;
   }

@@ -12,6 +12,7 @@ import {
   type SecureContext,
   type TLSSocket,
 } from 'node:tls';
+import { BoundedMap } from '../../../core/base/bounded-map.ts';
 import { systemAuthorities, versionOfSystemAuthorities } from './authorities.ts';
 
 /** Certificates and keys are texts in PEM. */
@@ -118,8 +119,7 @@ function createTrust(secureContext: SecureContext, { fingerprints, bySubject }: 
   };
 }
 
-/** The least recently used comes first. */
-const kept = new Map<string, { readonly trust: Trust; readonly version: string; readonly untilMs: number }>();
+const kept = new BoundedMap<string, { readonly trust: Trust; readonly version: string; readonly untilMs: number }>(KEPT_MAX);
 
 /** @param withSystem true to trust the host's authorities besides `ca`. @throws if `cert` and `key` are no pair. */
 export function trustOf({ ca = '', cert, key, tlsVersion, authorities }: TlsOptions, withSystem = ca === ''): Trust {
@@ -134,9 +134,7 @@ export function trustOf({ ca = '', cert, key, tlsVersion, authorities }: TlsOpti
     const trust = createTrust(createSecureContext({ ca: anchors.ca, cert, key, secureOptions, ...versions }), anchors);
     entry = { trust, version, untilMs: anchors.untilMs };
   }
-  kept.delete(id);
   kept.set(id, entry);
-  for (const oldest of kept.keys()) if (kept.size > KEPT_MAX) kept.delete(oldest);
   return entry.trust;
 }
 

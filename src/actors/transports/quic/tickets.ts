@@ -1,5 +1,6 @@
 // Tickets for WebTransport sessions. Each is given out over HTTP, where access is checked, and opens one session within `ticketMs`.
 import { randomBytes } from 'node:crypto';
+import { BoundedMap } from '../../../core/base/bounded-map.ts';
 import { VedetteError } from '../../../core/base/errors.ts';
 import type { Headers } from '../../../core/base/net/http3/qpack.ts';
 import { limits } from '../../../core/base/limits.ts';
@@ -17,11 +18,11 @@ const { ticketMs, ticketsMax } = limits.webTransport;
 
 export function createTickets<T>(clock: Clock): Tickets<T> {
   /** Oldest first. */
-  const issued = new Map<string, { readonly holder: T; readonly at: number }>();
+  const issued = new BoundedMap<string, { readonly holder: T; readonly at: number }>(ticketsMax);
   return {
     issue(holder) {
       for (const [ticket, { at }] of issued) {
-        if (clock.monotonic() - at <= ticketMs && issued.size < ticketsMax) break;
+        if (clock.monotonic() - at <= ticketMs) break;
         issued.delete(ticket);
       }
       const ticket = randomBytes(16).toString('base64url');

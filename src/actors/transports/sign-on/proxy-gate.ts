@@ -4,6 +4,7 @@
 // 2. The browser never gets the login. So it cannot use it past the proxy, or after somebody else has logged in there.
 // 3. A valid token of the caller's own counts first, so an admin can still log in with one.
 import { BlockList, isIP } from 'node:net';
+import { BoundedMap } from '../../../core/base/bounded-map.ts';
 import { cached } from '../../../core/base/cached.ts';
 import { describeError, invalidArgument } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
@@ -58,7 +59,7 @@ export interface ProxyGatePorts {
 }
 
 export function createProxyGate(proxy: LoginProxy, { gate, tokens, brokers, clock, warn }: ProxyGatePorts): Gate {
-  const logins = new Map<string, Promise<string>>();
+  const logins = new BoundedMap<string, Promise<string>>(limits.signOn.proxyUsersMax);
   const warnOfStranger = withBudget(warn, clock);
 
   function isValid(text = ''): boolean {
@@ -98,7 +99,6 @@ export function createProxyGate(proxy: LoginProxy, { gate, tokens, brokers, cloc
     const key = JSON.stringify(person);
     const kept = logins.get(key);
     if (kept !== undefined && !isValid(await kept) && logins.get(key) === kept) logins.delete(key);
-    if (logins.size > limits.signOn.proxyUsersMax) logins.delete(logins.keys().next().value ?? '');
     return cached(logins, key, () => issue(key, person));
   }
 

@@ -5,6 +5,7 @@
 //
 // A message that was logged within the last minute is not repeated, but counted. After a warning, a message at the info level is
 // logged again, because it may say that the problem is over.
+import { BoundedMap } from '../../../core/base/bounded-map.ts';
 import { invalidArgument } from '../../../core/base/errors.ts';
 import { hideSecrets } from '../../../core/base/net/secrets.ts';
 import { countText } from '../../../core/base/text/units.ts';
@@ -27,7 +28,7 @@ export const logFormatFlag: Flag = {
 
 let format: (typeof FORMATS)[number] = 'text';
 let warningsLogged = 0;
-const recent = new Map<string, { readonly at: number; readonly warningsLogged: number; suppressed: number }>();
+const recent = new BoundedMap<string, { readonly at: number; readonly warningsLogged: number; suppressed: number }>(REMEMBERED);
 
 /** @throws VedetteError INVALID_ARGUMENT for an unknown format. */
 export function setLogFormat(name: string): void {
@@ -53,10 +54,7 @@ function log(level: Level, message: string): void {
     return;
   }
   if (level === 'warn') warningsLogged++;
-  recent.delete(message);
   recent.set(message, { at: now, warningsLogged, suppressed: 0 });
-  const [oldest = ''] = recent.keys();
-  if (recent.size > REMEMBERED) recent.delete(oldest);
   const suppressed = before?.suppressed ?? 0;
   const repeats = suppressed === 0 ? '' : ` (and ${countText(suppressed, 'time')} since it was last logged)`;
   process.stderr.write(logLine(level, message + repeats));

@@ -6,6 +6,7 @@
 //   1. The `match` and `fallback` of a member say what it gets by itself. They do not limit what it gets from a rotation.
 //   2. A member with neither gets nothing by itself, unless a rule names it.
 //   3. Rotations that contain each other lead to nobody.
+import { BoundedMap } from '../../base/bounded-map.ts';
 import { cached, remembered } from '../../base/cached.ts';
 import type { Millis } from '../../base/ids.ts';
 import { limits } from '../../base/limits.ts';
@@ -96,12 +97,11 @@ export function onlyMembersOf(receivers: Routings): ReadonlySet<string> {
 function createRosters(receivers: Receivers): Rosters {
   const onlyMembers = onlyMembersOf(receivers);
   // Each round asks again, and about every alert.
-  const known = new Map<Millis, Roster>();
+  const known = new BoundedMap<Millis, Roster>(2 * changesMax);
   let latest: Roster | undefined;
 
   function at(time: Millis): Roster {
     if (latest !== undefined && latest.from <= time && time < latest.until) return latest;
-    if (known.size >= 2 * changesMax) known.clear();
     latest = cached(known, time, () => {
       const around = [...known.values()].find(({ from, until }) => from <= time && time < until);
       return around ?? rosterAt(receivers, onlyMembers, time);

@@ -1,5 +1,6 @@
 // Times that return every week, such as Saturdays from 02:00 to 04:00 in Berlin. A moment belongs to them if the clocks in that zone show
 // such a time. So the window is an hour shorter if summer time begins in it, and an hour longer if summer time ends in it.
+import { BoundedMap } from '../../base/bounded-map.ts';
 import { cached } from '../../base/cached.ts';
 import { didYouMean } from '../../base/text/did-you-mean.ts';
 import { invalidArgument } from '../../base/errors.ts';
@@ -88,14 +89,13 @@ const formatOf = (timeZone: string): Intl.DateTimeFormat =>
     () => new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' }),
   );
 
-/** By zone and day; null on a day on which the clocks are set. `Intl` is too slow for a search through months of shifts. */
-const offsets = new Map<string, Millis | null>();
 const OFFSETS_MAX = 10_000;
+/** By zone and day; null on a day on which the clocks are set. `Intl` is too slow for a search through months of shifts. */
+const offsets = new BoundedMap<string, Millis | null>(OFFSETS_MAX);
 
 /** The time by which the clocks in a zone are ahead of UTC. */
 export function offsetAt(zone: string, at: Millis): Millis {
   const midnight = at - withinDay(at);
-  if (offsets.size >= OFFSETS_MAX) offsets.clear();
   const allDay = cached(offsets, `${zone} ${midnight / DAY_MS}`, () => {
     const first = readOffset(zone, midnight);
     return first === readOffset(zone, midnight + DAY_MS) ? first : null;

@@ -10,6 +10,7 @@
 //   1. A block only grows, and not after it has its schema. So a block and a column stay valid in a request that has paused, even if the
 //      series has moved to another block or was forgotten.
 //   2. Nothing here must agree between brokers, or survive a restart. The shards join the schemas of a series.
+import { BoundedMap } from '../../base/bounded-map.ts';
 import { cached } from '../../base/cached.ts';
 import type { Schema, SeriesDefinition } from '../model/frame.ts';
 import type { InternSchema } from '../model/frame-check.ts';
@@ -76,7 +77,7 @@ export class SeriesBlocks {
   readonly #labels: LabelCache<KnownSeries>;
   readonly #shapes: LabelCache<readonly KnownSeries[]>;
   /** The hashes of shapes that have come once. Many never come again. */
-  readonly #seenShapes = new Set<number>();
+  readonly #seenShapes = new BoundedMap<number, true>(SEEN_SHAPES_MAX);
   readonly #seed: number;
   readonly #hosts = new Map<HostId, HostBlocks>();
   readonly #definitions: DefinitionPool;
@@ -131,9 +132,8 @@ export class SeriesBlocks {
   /** Keeps a shape that has come before, or whose series are all new. @param all series that this cache has. */
   noteShape(shape: DataView, all: readonly KnownSeries[], areNew: boolean): void {
     if (this.isFull || this.#shapeBytes > SHAPES_SHARE * this.#bytesMax) return;
-    if (this.#seenShapes.size === SEEN_SHAPES_MAX) this.#seenShapes.clear();
     const hash = hashOf(this.#seed, shape, 0, shape.byteLength);
-    if (!areNew && !this.#seenShapes.delete(hash)) return void this.#seenShapes.add(hash);
+    if (!areNew && !this.#seenShapes.delete(hash)) return void this.#seenShapes.set(hash, true);
     for (const series of all) series.round = this.#round;
     this.#shapes.add(shape, 0, shape.byteLength, this.#round, all.slice());
   }

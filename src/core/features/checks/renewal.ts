@@ -4,6 +4,7 @@
 //   1. A certificate with a short life counts only once its renewal is overdue. Otherwise a new one would alert, too.
 //   2. A certificate counts for a while after it was last seen, because the servers behind one address are not renewed together.
 //   3. It does not age meanwhile. So one that was replaced in time never begins an alert.
+import { BoundedMap } from '../../base/bounded-map.ts';
 import type { Millis } from '../../base/ids.ts';
 import { limits } from '../../base/limits.ts';
 
@@ -36,7 +37,7 @@ export const mostUrgent = (all: readonly Renewal[]): Renewal | undefined =>
 /** The certificates that the runs of one check have seen. Times are monotonic. */
 export class SeenCertificates {
   /** By their ends; the last seen comes last. `gap` is the largest number of runs after which one has returned. */
-  private readonly seen = new Map<Millis, { readonly at: Millis; readonly run: number; readonly gap: number }>();
+  private readonly seen = new BoundedMap<Millis, { readonly at: Millis; readonly run: number; readonly gap: number }>(rememberedMax);
   private runs = 0;
 
   /** @param endMs null if no certificate of this run counts. */
@@ -44,9 +45,7 @@ export class SeenCertificates {
     const run = ++this.runs;
     if (endMs === null) return;
     const before = this.seen.get(endMs);
-    this.seen.delete(endMs);
     this.seen.set(endMs, { at, run, gap: before === undefined ? 0 : Math.max(before.gap, run - before.run) });
-    for (const oldest of this.seen.keys()) if (this.seen.size > rememberedMax) this.seen.delete(oldest);
   }
 
   renewal(everyMs: Millis, now: Millis): Renewal | undefined {

@@ -1,5 +1,6 @@
 // The functions of templates: those of Go, and those that Prometheus adds. `and` and `or` are in render.ts, because they skip arguments.
 import { RE2JS } from 're2js';
+import { BoundedMap } from '../../base/bounded-map.ts';
 import { mapValues } from '../../base/collections.ts';
 import { describeError } from '../../base/errors.ts';
 import type { Millis } from '../../base/ids.ts';
@@ -105,7 +106,7 @@ const ENTITIES: Readonly<Record<string, string>> = { '<': 'lt', '>': 'gt', '&': 
 export const htmlEscaped = (text: string): string => text.replace(/[<>&"']/g, (one) => `&${ENTITIES[one]};`);
 
 const REGEXES_KEPT = 200;
-const regexes = new Map<string, RE2JS>();
+const regexes = new BoundedMap<string, RE2JS>(REGEXES_KEPT);
 
 /** Every match of a pattern, as Go finds them: an empty one right after another does not count. */
 function* matchesIn(pattern: string, text: string, { spend }: Surroundings) {
@@ -118,7 +119,6 @@ function* matchesIn(pattern: string, text: string, { spend }: Surroundings) {
     } catch (error) {
       throw templateError(`invalid regular expression ${JSON.stringify(pattern)}: ${describeError(error)}`);
     }
-    if (regexes.size >= REGEXES_KEPT) regexes.clear();
     regexes.set(pattern, regex);
   }
   const [matcher, names] = [regex.matcher(text), regex.namedGroups()];

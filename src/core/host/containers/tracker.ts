@@ -5,6 +5,7 @@
 //   2. Of the containers with one name, the newest counts, unless it has ended and an older one runs.
 //      It inherits the crashes of the one before, and the duty to run.
 //   3. Short-lived containers take no lasting room, and get no series unless they have a problem.
+import { BoundedMap } from '../../base/bounded-map.ts';
 import type { Millis } from '../../base/ids.ts';
 import { isObject } from '../../base/is-object.ts';
 import { limits } from '../../base/limits.ts';
@@ -162,11 +163,10 @@ function inherit(heir: Known, before: Known): void {
 /** Keeps invariant 2, also if the one before was removed first. */
 function createNames(followed: Map<string, Followed>) {
   /** The last ones by their names, oldest first. */
-  const removed = new Map<string, Known>();
+  const removed = new BoundedMap<string, Known>(containersMax);
   return {
     free({ container, history }: Known): void {
       if (!isJob(container, history)) removed.set(lastingName(container.name), { container, history });
-      if (removed.size > containersMax) removed.delete(removed.keys().next().value ?? '');
     },
     /** An inspection may find a container gone before its last events arrive. Only they tell how it has ended. */
     withUnheardEnd(id: string): Known | undefined {

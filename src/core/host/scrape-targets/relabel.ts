@@ -1,4 +1,5 @@
 // Relabelling, as Prometheus applies it to targets and to samples. A label with an empty value does not exist.
+import { BoundedMap } from '../../base/bounded-map.ts';
 import { describeError, invalidArgument } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { compileRegex, partsOfRegex, type Regex } from '../../data/promql/regex.ts';
@@ -58,11 +59,10 @@ function withCase(text: string, convert: (letter: string) => string): string {
 
 /** Most series share their name and many values with others, and a match takes much longer than a look-up. */
 function remembering<T extends boolean | readonly string[]>(compute: (text: string) => T): (text: string) => T {
-  const results = new Map<string, T>();
+  const results = new BoundedMap<string, T>(limits.scrape.matchesKept);
   return (text) => {
     const known = results.get(text);
     if (known !== undefined) return known;
-    if (results.size >= limits.scrape.matchesKept) results.clear();
     const copy = copyOf(text);
     const result = compute(copy);
     if (copy.length <= 200 && String(result).length <= 1_000) results.set(copy, result);

@@ -1,11 +1,11 @@
 // Finds the site and the time of each access line. A request without a name that can be trusted counts under the name of its log.
+import { BoundedMap } from '../../base/bounded-map.ts';
 import { cached } from '../../base/cached.ts';
 import { hash32 } from '../../base/hash.ts';
 import type { Millis } from '../../base/ids.ts';
 import { sites as limits } from '../../base/limits/sites.ts';
 import type { LineCounter, LogSource } from '../log-counts.ts';
 import { type Access, parseAccessLine, timeOfLine } from './access-line.ts';
-import { recall } from './recall.ts';
 import { SiteTally } from './site-tally.ts';
 import { OTHER_SITES, type RequestCounts } from './slot.ts';
 
@@ -48,8 +48,8 @@ function timeOf(log: Log, text: string, readMs: Millis): Millis {
 
 export function createRequestCounter(): LineCounter<RequestCounts> {
   const sites = new Map<string, SiteTally>();
-  const logs = new Map<string, Log>();
-  const candidates = new Map<number, { readonly addresses: Set<number>; answers: number }>();
+  const logs = new BoundedMap<string, Log>(2 * limits.max);
+  const candidates = new BoundedMap<number, { readonly addresses: Set<number>; answers: number }>(2 * limits.max);
 
   /** A header is `new` during its first answers. They are not judged, because no later request could end their alert. */
   function standingOf(
@@ -60,7 +60,7 @@ export function createRequestCounter(): LineCounter<RequestCounts> {
     if (sites.has(key)) return 'site';
     if (sites.size >= limits.byHeaderMax) return 'beyond';
     const create = () => ({ addresses: new Set<number>(), answers: 0 });
-    const candidate = recall(candidates, hash32(key), create, 2 * limits.max);
+    const candidate = candidates.recall(hash32(key), create);
     if (status >= 200 && (status < 300 || status >= 499)) {
       candidate.answers++;
       if (candidate.addresses.size < limits.nameAddresses) candidate.addresses.add(hash32(address));
@@ -85,7 +85,7 @@ export function createRequestCounter(): LineCounter<RequestCounts> {
       readBeforeMs: 0,
       firstMs: 0,
     });
-    return recall(logs, place + source.file, create, 2 * limits.max);
+    return logs.recall(place + source.file, create);
   }
 
   return {

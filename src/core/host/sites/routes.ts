@@ -1,10 +1,10 @@
 // What the routes of a site have done so far. A route is a method and a path without its ids.
+import { BoundedMap } from '../../base/bounded-map.ts';
 import { hash32 } from '../../base/hash.ts';
 import type { Millis } from '../../base/ids.ts';
 import { sites } from '../../base/limits/sites.ts';
 import type { Access } from './access.ts';
 import type { Pace } from './pace.ts';
-import { recall } from './recall.ts';
 import type { Client } from './visitors.ts';
 
 export interface Route extends Pace {
@@ -84,9 +84,9 @@ export function isStream(route: Route, access: Access, isServed: boolean): boole
 
 export class Routes {
   /** Routes that have never worked have their own room, so that a scanner pushes out no others. */
-  readonly #working = new Map<number, Route>();
-  readonly #strays = new Map<number, Route>();
-  readonly #pages = new Map<number, boolean>();
+  readonly #working = new BoundedMap<number, Route>(sites.rememberedMax);
+  readonly #strays = new BoundedMap<number, Route>(sites.rememberedMax);
+  readonly #pages = new BoundedMap<number, boolean>(sites.rememberedMax);
 
   hasServed(access: Access): boolean {
     return this.#pages.has(hash32(pageOf(access)));
@@ -118,7 +118,7 @@ export class Routes {
         answers: 0,
         usualMs: 1,
       };
-    return recall(isServed || this.#working.has(id) ? this.#working : this.#strays, id, create);
+    return (isServed || this.#working.has(id) ? this.#working : this.#strays).recall(id, create);
   }
 
   serve(access: Access, client: Client, atMs: Millis): Route {
@@ -133,8 +133,8 @@ export class Routes {
     route.servedTo = client;
     route.servedMs = atMs;
     route.successes++;
-    recall(this.#pages, hash32(page), () => true);
-    recall(this.#pages, parentOf(page), () => true);
+    this.#pages.recall(hash32(page), () => true);
+    this.#pages.recall(parentOf(page), () => true);
     return route;
   }
 

@@ -1,10 +1,10 @@
 // Counts the requests of one site in slots. Two ideas tell an outage from noise: a request is bad only if its route has done better before
 // (routes.ts), and only if that is not the doing of one client (visitors.ts).
+import { BoundedMap } from '../../base/bounded-map.ts';
 import type { Millis } from '../../base/ids.ts';
 import { sites } from '../../base/limits/sites.ts';
 import type { Access } from './access.ts';
 import { isSlow, learnPace } from './pace.ts';
-import { recall } from './recall.ts';
 import { breakRoute, isFrontPage, isOnlyUser, isStream, type Route, Routes } from './routes.ts';
 import type { Harm, Hurt, SiteCounts, Slot, Tally } from './slot.ts';
 import { type Client, Visitors } from './visitors.ts';
@@ -40,7 +40,7 @@ const transferMs = ({ bytes }: Access): Millis => Math.max(0, bytes - BUFFERED_B
 export class SiteTally {
   readonly routes = new Routes();
   readonly #visitors = new Visitors();
-  readonly #redirects = new Map<number, { inRow: number }>();
+  readonly #redirects = new BoundedMap<number, { inRow: number }>(sites.rememberedMax);
   readonly #totals: Tally = {};
   #closed: { readonly slot: Slot; readonly readMs: Millis }[] = [];
   #slot: Slot = { number: 0, beganMs: 0, endedMs: 0, counts: {}, hurts: [] };
@@ -106,7 +106,7 @@ export class SiteTally {
     if (status === 499 && request.ms !== null && !hasWaited(route, request.ms)) return;
     this.#hurt('any', `${status}`, route, request);
     if (isRedirect) {
-      const inRow = ++recall(this.#redirects, request.client, () => ({ inRow: 0 })).inRow;
+      const inRow = ++this.#redirects.recall(request.client, () => ({ inRow: 0 })).inRow;
       if (Math.min(inRow, route.misses) < LOOP_REDIRECTS || !this.routes.hasDoneBetter(route, request))
         return this.#add('judged', inRow === 1 ? weight : 0);
     }

@@ -1,7 +1,7 @@
 // Tells what one client does from what happens to the visitors of a site. A client is a hash of its address, and perhaps its user agent.
+import { BoundedMap } from '../../base/bounded-map.ts';
 import type { Millis } from '../../base/ids.ts';
 import { sites } from '../../base/limits/sites.ts';
-import { recall } from './recall.ts';
 
 export interface Client {
   /** The slots in which it was served, and the last of them. */
@@ -28,7 +28,7 @@ const LONE_REQUESTS = 100;
 const TOGETHER_MS: Millis = 30_000;
 
 export class Visitors {
-  readonly #clients = new Map<number, Client>();
+  readonly #clients = new BoundedMap<number, Client>(sites.clientsMax);
   readonly #witnesses = new Map<string, Client[]>();
   /** Each one once, with the newest first. A client moves up when it is served, and when it gets stuck. */
   #latest: Client[] = [];
@@ -44,7 +44,7 @@ export class Visitors {
       lacksFront: false,
       countsFrom: 0,
     });
-    return recall(this.#clients, id, create, sites.clientsMax);
+    return this.#clients.recall(id, create);
   }
 
   #moveUp(client: Client): void {

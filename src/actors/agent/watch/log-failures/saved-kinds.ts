@@ -1,5 +1,7 @@
 // What the agent keeps of the failures in logs. It has no text of a log.
+import { BoundedMap } from '../../../../core/base/bounded-map.ts';
 import type { Millis } from '../../../../core/base/ids.ts';
+import { limits } from '../../../../core/base/limits.ts';
 import type { Kind } from '../../../../core/host/log-failures/spells.ts';
 import { NEW_SURGE } from '../../../../core/host/log-failures/surge.ts';
 import { ANY_BOOT, type CounterFile, restored } from '../host/counter-file.ts';
@@ -9,10 +11,16 @@ export interface KindState {
   watchedMs: Millis;
   readonly kinds: Map<string, Kind>;
   /** The time at which a container of each name was first seen. */
-  readonly containers: Map<string, Millis>;
+  readonly containers: BoundedMap<string, Millis>;
   readonly series?: unknown;
   /** True if this release has not written the file yet. */
   readonly isOfEarlierRelease: boolean;
+}
+
+function containersOf(saved: readonly [string, Millis][] = []): KindState['containers'] {
+  const containers = new BoundedMap<string, Millis>(limits.logFailures.kindsMax);
+  for (const [name, seenMs] of saved) containers.set(name, seenMs);
+  return containers;
 }
 
 /** A damaged text counts as none. */
@@ -30,12 +38,12 @@ export function restoreKinds(file: CounterFile): KindState {
     return {
       watchedMs: Number(watchedMs) || 0,
       kinds: new Map(whole),
-      containers: new Map(containers),
+      containers: containersOf(containers),
       series,
       isOfEarlierRelease: containers === undefined,
     };
   } catch {
-    return { watchedMs: 0, kinds: new Map(), containers: new Map(), isOfEarlierRelease: true };
+    return { watchedMs: 0, kinds: new Map(), containers: containersOf(), isOfEarlierRelease: true };
   }
 }
 

@@ -18,7 +18,6 @@ import {
 } from '../../../../core/host/log-failures/spells.ts';
 import { isToldSurge, NEW_SURGE, observeSlot } from '../../../../core/host/log-failures/surge.ts';
 import { type Line, NEW_FAILURES } from '../../../../core/host/log-lines/lines.ts';
-import { recall } from '../../../../core/host/sites/recall.ts';
 import type { Clock } from '../../../../streams/time/clock.ts';
 import type { CounterFile } from '../host/counter-file.ts';
 import { type Figure, notableSeries } from '../notable-series.ts';
@@ -39,7 +38,7 @@ export interface LogFailurePorts {
   readonly clock: Pick<Clock, 'now'>;
 }
 
-const { keptMs, gapMs, slotMs, shownMax, kindsMax, firstStartMs } = limits.logFailures;
+const { keptMs, gapMs, slotMs, shownMax, firstStartMs } = limits.logFailures;
 const SAVE_EVERY_MS: Millis = 10 * 60_000;
 /** The rate of a rare kind varies by chance, so it counts as this many lines a minute. */
 const LEVEL_MIN = 6;
@@ -139,7 +138,7 @@ export function watchLogFailures(ports: LogFailurePorts): Required<Watcher> {
     inSlot.clear();
     slotAt = now;
     programs?.refresh();
-    for (const source of programs?.containers() ?? []) recall(containers, source, () => now, kindsMax);
+    for (const source of programs?.containers() ?? []) containers.recall(source, () => now);
   }
 
   function look(now: Millis): void {

@@ -2,6 +2,7 @@
 //
 // Invariant: if a file that this broker lacks is damaged at another broker, or arrives with the wrong checksum, it is marked as missing
 // here, so answers report the gap. Its intact pieces are kept.
+import { BoundedMap } from '../../../../core/base/bounded-map.ts';
 import { describeError, unavailable, VedetteError } from '../../../../core/base/errors.ts';
 import { covers, type HistoryFile, parseHistoryFile } from '../../../../core/data/history/files.ts';
 import type { BrokerId, LogIndex, ShardId } from '../../../../core/base/ids.ts';
@@ -151,12 +152,11 @@ function createCopier(
   store: HistoryStore,
   warn: (message: string) => void,
 ) {
-  const warned = new Set<string>();
+  const warned = new BoundedMap<string, true>(WARNINGS_KEPT);
   /** A repair is tried every minute. */
   function warnOnce(message: string): void {
-    if (warned.size >= WARNINGS_KEPT) warned.clear();
     if (!warned.has(message)) warn(message);
-    warned.add(message);
+    warned.set(message, true);
   }
 
   /** A broker that writes the shard's history does not copy what it is going to write itself. */
