@@ -1,7 +1,7 @@
 // The hosts that a chart is about. They decide which annotations it shows.
 import { type Accessor, createContext } from 'solid-js';
+import { compileGlob, isGlob } from '../../../src/core/data/model/names.ts';
 import { hostName } from '../store/host.ts';
-import { isGlob, matchGlob } from '../store/host-search.ts';
 
 /** The names and globs of a page's hosts, for charts that do not know their own. Empty: all hosts. */
 export const PageHosts = createContext<Accessor<readonly string[]>>();
@@ -11,7 +11,7 @@ const withoutPort = (name: string) => name.replace(/:\d+$/, '');
 /** Returns a function that tells whether the hosts of an annotation include one of these. The brokers decide in the same way. */
 export function isAbout(wanted: readonly string[]): (hosts: readonly string[]) => boolean {
   const names = new Set(wanted.flatMap((name) => [name, withoutPort(name)]));
-  const globs = wanted.filter(isGlob).map(matchGlob);
+  const globs = wanted.filter(isGlob).map(compileGlob);
   const known = new Map<string, boolean>();
   function matches(host: string): boolean {
     const name = hostName(host);
@@ -20,7 +20,7 @@ export function isAbout(wanted: readonly string[]): (hosts: readonly string[]) =
       (names.has(name) ||
         wanted.includes(withoutPort(name)) ||
         globs.some((test) => test(name) || test(withoutPort(name))) ||
-        (isGlob(name) && [...names].some(matchGlob(name))));
+        (isGlob(name) && [...names].some(compileGlob(name))));
     known.set(name, found);
     return found;
   }

@@ -1,7 +1,8 @@
 // The variable `$hosts`, which stands for the chosen hosts in a matcher such as `instance=~"$hosts"`. A name stays text there: it can
 // neither end the string nor act as a regular expression.
+import { globPattern } from '../../../src/core/data/model/names.ts';
 import { treeOf } from './read-query.ts';
-import { escaped, globPattern } from './write-query.ts';
+import { escaped } from './write-query.ts';
 
 export const HOSTS_MATCHER = 'instance=~"$hosts"';
 /** A comment, or a string with the operator before it. */

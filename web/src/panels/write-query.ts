@@ -1,11 +1,10 @@
 // Writes PromQL for what the other pages ask in vedette's own terms: selectors with globs, hosts, and functions such as `p95`.
+import { globPattern, isGlob } from '../../../src/core/data/model/names.ts';
 import { operatorAcross } from '../../../src/core/data/prometheus/across.ts';
 import { anyNameOf, type Measure, promqlLabel, promqlName } from './promql-names.ts';
 
 /** A regular expression for exactly this text. */
 export const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
-export const globPattern = (glob: string): string =>
-  escaped(glob).replace(/\\[^]/g, (found) => (found === '\\*' ? '.*' : found === '\\?' ? '.' : found));
 
 /** Grafana's macros, such as `$__rate_interval` and `${__range_s}`. They are filled in when a query is sent, also in strings. */
 const MACRO = /\$__\w+|\$\{__\w+(?::[^}"]{1,50})?\}|\[\[__\w+\]\]/g;
@@ -34,7 +33,7 @@ export function oneOf(label: string, values: readonly string[]): string {
 
 /** Like `oneOf`, but `*` and `?` stand for other characters. */
 export const like = (label: string, globs: readonly string[]): string =>
-  globs.length === 1 && !/[*?]/.test(globs.join()) ? oneOf(label, globs) : matches(label, globs.map(globPattern));
+  globs.length === 1 && !globs.some(isGlob) ? oneOf(label, globs) : matches(label, globs.map(globPattern));
 
 /** Leaves out empty matchers. */
 export function selector(name: string, ...matchers: readonly string[]): string {
@@ -54,9 +53,8 @@ export function translate(written: string, [first = '', ...more]: readonly strin
     const [, label = '', value = ''] = /^([^=]*)=?([^]*)$/.exec(pair) ?? [];
     return like(promqlLabel(label.trim()), [value.trim().replace(/^"([^]*)"$/, '$1')]);
   });
-  const isGlob = /[*?]/.test(metric);
-  const name = isGlob ? null : promqlName(metric, measure);
-  const pattern = isGlob ? globPattern(metric.replaceAll('.', '_')) : `${anyNameOf(metric)}|${escaped(metric)}`;
+  const name = isGlob(metric) ? null : promqlName(metric, measure);
+  const pattern = isGlob(metric) ? globPattern(metric.replaceAll('.', '_')) : `${anyNameOf(metric)}|${escaped(metric)}`;
   return selector(name ?? '', name === null ? `__name__=~${JSON.stringify(pattern)}` : '', first, ...own, ...more);
 }
 

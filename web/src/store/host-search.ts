@@ -4,6 +4,7 @@
 //   db-*  web-1,web-3        globs and lists of names; one must match. `web-1 web-3` is a list, too, if both are hosts
 //   role=db  rack=r*         labels; all must match, but of several with the same key only one
 import { labelsOfHost, splitValues } from '../../../src/core/data/model/labels.ts';
+import { compileGlob, isGlob } from '../../../src/core/data/model/names.ts';
 import { promqlLabel } from '../../../src/core/data/prometheus/names.ts';
 import { type Host, hostName } from './host.ts';
 
@@ -20,25 +21,6 @@ export interface Found<Item> {
   readonly hosts: Item[];
   /** The names and globs of a list that match no host. */
   readonly unmatched: readonly string[];
-}
-
-export const isGlob = (word: string): boolean => /[*?]/.test(word);
-
-/** Finds each part between stars once, because a regular expression with many stars can take for ever. */
-export function matchGlob(glob: string): (text: string) => boolean {
-  const parts = glob.split('*').map((part) => part.replace(/[\\^$.+()[\]{}|]/g, '\\$&').replaceAll('?', '.'));
-  const patterns = parts.map(
-    (part, at) => new RegExp(`${at === 0 ? '^' : ''}${part}${at === parts.length - 1 ? '$' : ''}`, 'gs'),
-  );
-  return (text) => {
-    let from = 0;
-    return patterns.every((pattern) => {
-      pattern.lastIndex = from;
-      const isFound = pattern.test(text);
-      from = pattern.lastIndex;
-      return isFound;
-    });
-  };
 }
 
 function candidateOf(host: Named, more: ReadonlyMap<string, Labels>): Candidate {
@@ -60,7 +42,7 @@ const hasPart =
     names.some((name) => name.includes(word)) || labels.some(([, value]) => value.includes(word));
 
 function hasName(glob: string): Test {
-  const matches = matchGlob(glob);
+  const matches = compileGlob(glob);
   return ({ names }) => names.some(matches);
 }
 
@@ -89,7 +71,7 @@ export function searchHosts<Item extends Named>(
     }
   }
   for (const [key, globs] of valuesByKey) {
-    const tests = globs.map((glob) => matchGlob(glob.replace(/^"(.*)"$/, '$1')));
+    const tests = globs.map((glob) => compileGlob(glob.replace(/^"(.*)"$/, '$1')));
     const spelt = promqlLabel(key);
     required.push(({ labels }) =>
       labels.some(([name, value]) => promqlLabel(name) === spelt && tests.some((test) => test(value))),

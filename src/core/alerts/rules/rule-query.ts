@@ -3,7 +3,7 @@
 //   { "metric": "system.cpu.utilization", "window": "1m", "threshold": 0.9 }  ─▶  avg_over_time(system_cpu_utilization_ratio[1m]) > 0.9
 import { parseFunction } from '../../data/compute/functions.ts';
 import { hostMetrics } from '../../data/model/host-metrics.ts';
-import { parseSelector, splitSelectors } from '../../data/model/names.ts';
+import { globPattern, isGlob, parseSelector, splitSelectors } from '../../data/model/names.ts';
 import { operatorAcross } from '../../data/prometheus/across.ts';
 import { promqlLabel, promqlName } from '../../data/prometheus/names.ts';
 import { durationText } from '../../base/text/units.ts';
@@ -64,12 +64,6 @@ function selectorOf(metric: string, hosts: readonly string[], others: readonly s
 
 function matcher(label: string, globs: readonly string[]): string {
   const [only = ''] = globs;
-  if (globs.length === 1 && !/[*?]/.test(only)) return `${label}=${JSON.stringify(only)}`;
-  const patterns = globs.map((glob) =>
-    glob
-      .replaceAll(/[.+^$()|[\]{}\\]/g, '\\$&')
-      .replaceAll('*', '.*')
-      .replaceAll('?', '.'),
-  );
-  return `${label}=~${JSON.stringify(patterns.join('|'))}`;
+  if (globs.length === 1 && !isGlob(only)) return `${label}=${JSON.stringify(only)}`;
+  return `${label}=~${JSON.stringify(globs.map(globPattern).join('|'))}`;
 }

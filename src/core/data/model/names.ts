@@ -56,6 +56,10 @@ export function compileGlob(pattern: string): (text: string) => boolean {
   return (text) => globMatches(glob, text);
 }
 
+/** Returns the source of a regular expression that matches the same texts, for PromQL. */
+export const globPattern = (glob: string): string =>
+  glob.replace(/[\\^$.*+?()[\]{}|]/g, (found) => (found === '*' ? '.*' : found === '?' ? '.' : `\\${found}`));
+
 /** Tests the labels that an agent states, for tokens and checks. Unlike labels.ts, it takes no other spelling, because it guards secrets. A missing label matches only '', and not `*`. */
 export function matchStatedLabels<Labelled>(
   patterns: Readonly<Record<string, string>>,

@@ -1,4 +1,5 @@
 // Matches the names of files as Go does: `*`, `?`, `[a-c]` and `[^a-c]`. Unlike a shell, `*` also matches a leading dot.
+// Prometheus's files use this syntax. vedette's own globs have no classes and no escapes (data/model/names.ts).
 import { RE2JS } from 're2js';
 import { compileRegex } from '../../data/promql/regex.ts';
 
