@@ -180,13 +180,13 @@ users: [{ name: b, user: { ${user} } }]`;
 
 test('mistakes in the settings are named', async () => {
   const cases = {
-    [jobs('role: pods')]: /^error role is "pods"; write one of node, pod,/,
+    [jobs('role: pods')]: /^error role is "pods"; it must be one of node, pod,/,
     [jobs('api_server: "https://a"')]: /^error role is missing/,
     [jobs('role: pod, api_server: a')]: /^error api_server must begin with http/,
     [jobs('role: pod, bearer_token: a')]: /^error bearer_token needs api_server/,
     [jobs('role: pod, api_server: "https://a", kubeconfig_file: b')]: /^error give either/,
     [jobs('role: pod, namespaces: { names: ["a,b"] }')]: /^error names has "a,b"/,
-    [jobs('role: node, selectors: [{ role: pod }]')]: /^error role is "pod"; write one of node$/,
+    [jobs('role: node, selectors: [{ role: pod }]')]: /^error role is "pod"; it must be one of node$/,
     [jobs('role: pod, selectors: [{ role: pod, field: "a=${NO}" }]')]: /^unsupported the variable NO is not set/,
     'alerting: { alertmanagers: [{ kubernetes_sd_configs: [{ role: pod }] }] }':
       /^unsupported kubernetes_sd_configs is not supported for Alertmanagers/,

@@ -28,7 +28,7 @@ const jobOf = async (lines: string, version: 2 | 3 = 2) =>
 
 test('each mistake is named with its line, and no secret is quoted', async () => {
   const cases = {
-    'scrape_interval: 15': /^error 3 scrape_interval is "15"; write a duration such as 15s/,
+    'scrape_interval: 15': /^error 3 scrape_interval is "15"; it must be a duration such as 30s/,
     'scrape_interval: 5s\nscrape_timeout: 6s': /^error 4 scrape_timeout must be at most the interval, 5s/,
     'honor_label: true': /^error 3 .*"honor_label".*did you mean honor_labels/,
     'static_configs:\n- targets: db:9100': /^error 4 targets must be a list/,

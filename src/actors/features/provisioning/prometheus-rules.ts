@@ -12,10 +12,9 @@ import type { PrometheusFields } from '../../../core/alerts/rules/prometheus-fie
 import { templateProblems } from '../../../core/alerts/rules/prometheus-templates.ts';
 import { checkPromql, parseStoredRule, type RuleJson, ruleJson } from '../../../core/alerts/rules/rule.ts';
 import { invalidArgument, renameField } from '../../../core/base/errors.ts';
-import type { Millis } from '../../../core/base/ids.ts';
 import { isObject } from '../../../core/base/is-object.ts';
 import { limits } from '../../../core/base/limits.ts';
-import { promqlDuration } from '../../../core/data/promql/literals.ts';
+import { listIn, spanIn } from '../../../core/data/prometheus/yaml-fields.ts';
 import { parseStoredRecordingRule, recordingJson } from '../../../core/alerts/rules/recording-rule.ts';
 import { durationText } from '../../../core/base/text/units.ts';
 import type { Path } from '../../base/stores/yaml-documents.ts';
@@ -42,19 +41,6 @@ const FOREIGN_FIELD = 'partial_response_strategy';
 const RULE_FIELDS = ['alert', 'record', 'expr', 'for', 'keep_firing_for', 'labels', 'annotations'];
 const { recordEveryMinMs } = limits.promql;
 
-export function itemsOf(json: RuleJson, field: string): readonly unknown[] {
-  const value = json[field] ?? [];
-  if (Array.isArray(value)) return value;
-  throw invalidArgument(field, `${field} must be a list: begin each of its items with "- "`);
-}
-
-function durationIn(json: RuleJson, field: string): Millis {
-  const text = textOf(json, field, '0');
-  const ms = text === '0' ? 0 : promqlDuration(text);
-  if (ms !== null && Number.isSafeInteger(ms)) return ms;
-  throw invalidArgument(field, `${field} is ${JSON.stringify(text)}; it must be a duration such as 30s, 5m or 1h30m`);
-}
-
 /** A key without a value has the empty text. */
 function textsIn(json: RuleJson, field: string): Record<string, string> {
   const value = json[field] ?? {};
@@ -73,12 +59,12 @@ function readGroup(written: unknown, file: string) {
   const limit = Math.trunc(Number(textOf(json, 'limit', '0').replaceAll('_', '')));
   if (!Number.isSafeInteger(limit))
     throw invalidArgument('limit', `limit is ${JSON.stringify(json['limit'])}; it must be a whole number`);
-  const intervalMs = durationIn(json, 'interval');
+  const intervalMs = spanIn(json, 'interval');
   const shared = {
     ...{ file, group: textOf(json, 'name'), limit: Math.max(0, limit) },
-    ...{ interval: durationText(intervalMs), queryOffset: durationText(durationIn(json, 'query_offset')) },
+    ...{ interval: durationText(intervalMs), queryOffset: durationText(spanIn(json, 'query_offset')) },
   };
-  return { shared, intervalMs, labels: textsIn(json, 'labels'), rules: itemsOf(json, 'rules') };
+  return { shared, intervalMs, labels: textsIn(json, 'labels'), rules: listIn(json, 'rules') };
 }
 
 /** Prometheus 3 has renamed this function. The first alternative skips strings. */
@@ -95,7 +81,7 @@ function readRule(written: unknown, group: ReturnType<typeof readGroup>, place: 
     .replace(OLD_FUNCTION, (_, kept?: string) => kept ?? 'double_exponential_smoothing');
   if (promql === '') throw invalidArgument('expr', 'expr is missing: for example up == 0');
   const [labels, annotations] = [{ ...group.labels, ...textsIn(json, 'labels') }, textsIn(json, 'annotations')];
-  const [forMs, keepFiringMs] = [durationIn(json, 'for'), durationIn(json, 'keep_firing_for')];
+  const [forMs, keepFiringMs] = [spanIn(json, 'for'), spanIn(json, 'keep_firing_for')];
   const common = { name: alert || record, ...group.shared, place };
   if (record === '') {
     const { severity = '' } = labels;
@@ -129,7 +115,7 @@ export function fromPrometheus(
   usualMs: number,
 ): ImportedRule[] {
   const imported: ImportedRule[] = [];
-  for (const [at, writtenGroup] of (attempt(base, 'groups', () => itemsOf(holder, 'groups')) ?? []).entries()) {
+  for (const [at, writtenGroup] of (attempt(base, 'groups', () => listIn(holder, 'groups')) ?? []).entries()) {
     const groupPath = [...base, 'groups', at];
     const group = writtenGroup === null ? undefined : attempt(groupPath, 'group', () => readGroup(writtenGroup, file));
     if (group === undefined) continue;

@@ -1,8 +1,8 @@
 // Gives the integrations of an alertmanager.yml their names as receivers, and finds those of an earlier file that they replace.
-import type { Json } from '../../../core/alerts/alertmanager/fields.ts';
 import type { Integration } from '../../../core/alerts/alertmanager/integration.ts';
 import type { ReadIntegration } from '../../../core/alerts/alertmanager/read-receivers.ts';
 import { kindOf } from '../../../core/alerts/receivers/all.ts';
+import type { Json } from '../../../core/base/text/loose-json.ts';
 
 type Stored = ReadonlyMap<string, Json>;
 

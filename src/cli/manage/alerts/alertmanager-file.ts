@@ -1,12 +1,12 @@
 // Reads an alertmanager.yml with the files that it names.
 import { basename, dirname, join, resolve } from 'node:path';
-import type { Json } from '../../../core/alerts/alertmanager/fields.ts';
 import {
   type AlertmanagerFile,
   type FilePorts,
   readAlertmanagerFile,
 } from '../../../core/alerts/alertmanager/read-file.ts';
 import { limits } from '../../../core/base/limits.ts';
+import type { Json } from '../../../core/base/text/loose-json.ts';
 import { wildcardPattern } from '../../../core/host/scrape-targets/wildcards.ts';
 import { type Mount, mountedNames, realPath } from '../../common/files/mounts.ts';
 import { readTextFile } from '../../common/files/read-file.ts';

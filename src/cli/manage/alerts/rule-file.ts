@@ -7,7 +7,7 @@
 //
 // A document of the file may also be a rule file of Prometheus (provisioning/prometheus-rules.ts), a PrometheusRule or List of Kubernetes, or an
 // alertmanager.yml (alertmanager-file.ts).
-import { fromPrometheus, itemsOf, type Reporter } from '../../../actors/features/provisioning/prometheus-rules.ts';
+import { fromPrometheus, type Reporter } from '../../../actors/features/provisioning/prometheus-rules.ts';
 import { KINDS, type Section, type RuleFile, emptyRuleFile } from '../../../actors/features/provisioning/rule-file.ts';
 import { type Path, readDocuments, type YamlDocument } from '../../../actors/base/stores/yaml-documents.ts';
 import { inhibitionName } from '../../../core/alerts/alertmanager/inhibit-rules.ts';
@@ -21,6 +21,7 @@ import type { RuleJson } from '../../../core/alerts/rules/rule.ts';
 import { formWarnings } from '../../../core/alerts/send/selection-warnings.ts';
 import { withBuiltIn } from '../../../core/alerts/rules/stored-rule.ts';
 import { receiverWarnings, ruleWarnings } from '../../../core/alerts/rules/warnings.ts';
+import { listIn } from '../../../core/data/prometheus/yaml-fields.ts';
 import { contentOf } from '../../../core/features/control/document-kind.ts';
 import { didYouMean } from '../../../core/base/text/did-you-mean.ts';
 import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
@@ -141,7 +142,7 @@ function addDocument(file: RuleFile, content: unknown, base: Path, source: strin
       return addSections(file, content, reporter);
     }
     if (kind.endsWith('List')) {
-      for (const [at, item] of itemsOf(content, 'items').entries())
+      for (const [at, item] of listIn(content, 'items').entries())
         addDocument(file, item, [...base, 'items', at], source, reporter);
       return;
     }

@@ -4,12 +4,12 @@
 import { VedetteError } from '../../base/errors.ts';
 import type { Millis } from '../../base/ids.ts';
 import { limits } from '../../base/limits.ts';
+import type { Json } from '../../base/text/loose-json.ts';
 import { parseTemplate, type Template } from '../../features/templates/parse.ts';
 import { renderTemplate } from '../../features/templates/render.ts';
 import { type Struct, templateError } from '../../features/templates/values.ts';
 import { defaultTemplates, ZONE_TEMPLATE } from './default-templates.ts';
 import { ALERTMANAGER } from './dialect.ts';
-import type { Json } from './fields.ts';
 import { mapTexts } from './hidden-settings.ts';
 
 export interface Filler {

@@ -1,7 +1,8 @@
 // The messages of the integrations of alertmanager.yml, in the form in which Alertmanager sends them.
 import { filterValues, mapValues } from '../../base/collections.ts';
-import { isObject } from '../../base/is-object.ts';
 import { toUrl } from '../../base/net/url.ts';
+import { type Json, objectsIn } from '../../base/text/loose-json.ts';
+import { textIn } from '../../data/prometheus/yaml-fields.ts';
 import { heldLines } from '../messages/held.ts';
 import { clip, html, markdown, oneLine } from '../messages/markup.ts';
 import type { NotifiedAlert } from '../messages/notification.ts';
@@ -9,7 +10,6 @@ import { routingKeyOf } from '../receivers/pagerduty.ts';
 import { slackMarkup } from '../receivers/slack.ts';
 import { card, cardMessage } from '../receivers/teams.ts';
 import { calling } from './default-templates.ts';
-import { type Json, textIn } from './fields.ts';
 import { createFiller, type Filler, type Filling } from './filler.ts';
 import { groupData, templateData, webhookJson } from './group-data.ts';
 import type { Integration, IntegrationType } from './integration.ts';
@@ -40,7 +40,6 @@ const HELD_LENGTH_MAX = 800;
 
 const withoutEmpty = (fields: Json): Json => filterValues(fields, (value) => value !== '' && value !== undefined);
 
-const objectsIn = (list: unknown): Json[] => (Array.isArray(list) ? list.filter(isObject) : []);
 
 /** Call it last, so that it knows of all failures. */
 function withFailure(fill: Filler, text: string, escape = (plain: string) => plain): string {

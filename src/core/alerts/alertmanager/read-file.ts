@@ -5,12 +5,14 @@ import { didYouMean } from '../../base/text/did-you-mean.ts';
 import { invalidArgument } from '../../base/errors.ts';
 import { isObject } from '../../base/is-object.ts';
 import { limits } from '../../base/limits.ts';
+import type { Json } from '../../base/text/loose-json.ts';
+import { fieldsIn, itemsIn, mapIn, textIn, textsIn, within } from '../../data/prometheus/yaml-fields.ts';
 import { calledBy, parseTemplate, type Template } from '../../features/templates/parse.ts';
 import { orError } from '../../base/fields.ts';
 import { inhibitionKind } from '../inhibitions/inhibition.ts';
 import { ZONE_TEMPLATE } from './default-templates.ts';
 import { ALERTMANAGER } from './dialect.ts';
-import { conditionsIn, fieldsIn, itemsIn, type Json, mapIn, textIn, textsIn, within } from './fields.ts';
+import { conditionsIn } from './fields.ts';
 import {
   INTEGRATION_FIELDS,
   type Path,

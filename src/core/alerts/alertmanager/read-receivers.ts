@@ -8,8 +8,9 @@ import { invalidArgument, VedetteError } from '../../base/errors.ts';
 import { isHttp } from '../../base/net/http-url.ts';
 import { isObject } from '../../base/is-object.ts';
 import { isUrl, toUrl } from '../../base/net/url.ts';
+import type { Json } from '../../base/text/loose-json.ts';
+import { flagIn, mapIn, textIn, within } from '../../data/prometheus/yaml-fields.ts';
 import { parseReceiver } from '../receivers/parse-receiver.ts';
-import { flagIn, type Json, mapIn, textIn, within } from './fields.ts';
 import { type IntegrationType, settingsIn, TYPES } from './integration.ts';
 
 export type Path = readonly (string | number)[];

@@ -1,5 +1,7 @@
 // The routes of an alertmanager.yml, with its time intervals and templates. They are one document, in the file's own syntax, so that a change
 // takes effect at once. It has no secrets: each integration is a receiver of its own (integration.ts).
+import type { Json } from '../../base/text/loose-json.ts';
+import { fieldsIn, flagIn, itemsIn, spanIn, textIn, textsIn, within } from '../../data/prometheus/yaml-fields.ts';
 import { documentKind } from '../../features/control/document-kind.ts';
 import { didYouMean } from '../../base/text/did-you-mean.ts';
 import { invalidArgument } from '../../base/errors.ts';
@@ -13,19 +15,7 @@ import { type LabelMatcher, regexSizeOf } from '../send/matchers.ts';
 import type { Labels } from '../send/selection.ts';
 import { defaultTemplates } from './default-templates.ts';
 import { ALERTMANAGER } from './dialect.ts';
-import {
-  type Conditions,
-  conditionsIn,
-  fieldsIn,
-  flagIn,
-  itemsIn,
-  type Json,
-  quoted,
-  spanIn,
-  textIn,
-  textsIn,
-  within,
-} from './fields.ts';
+import { type Conditions, conditionsIn, quoted } from './fields.ts';
 import { hideSettings, restoreSettings } from './hidden-settings.ts';
 import { contains, parseTimeInterval, type TimeInterval } from './time-intervals.ts';
 

@@ -4,8 +4,9 @@
 import { invalidArgument } from '../../base/errors.ts';
 import type { Millis } from '../../base/ids.ts';
 import { wrongValue } from '../../base/fields.ts';
+import type { Json } from '../../base/text/loose-json.ts';
+import { fieldsIn, itemsIn, textIn } from '../../data/prometheus/yaml-fields.ts';
 import { checkZone, offsetAt } from '../send/weekly.ts';
-import { fieldsIn, itemsIn, type Json, textIn } from './fields.ts';
 import { MONTHS, WEEKDAYS } from './go-time.ts';
 
 /** Both ends belong to it. */

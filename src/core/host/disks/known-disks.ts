@@ -9,7 +9,7 @@ import type { Millis } from '../../base/ids.ts';
 import type { Labels } from '../../data/model/labels.ts';
 import { limits } from '../../base/limits.ts';
 import { plainText } from '../log-lines/lines.ts';
-import { type Json, objectOf, objectsOf, textOf } from '../../base/text/loose-json.ts';
+import { type Json, numberOf, objectOf, objectsOf, textOf } from '../../base/text/loose-json.ts';
 import { Page } from '../services/page.ts';
 import { newestError } from './smart-logs.ts';
 import { addDisk, badSectors, ERROR_KINDS, errorCounts, failuresOf, hasNoLife, identityOf } from './smart.ts';
@@ -43,7 +43,6 @@ export interface KnownDisk {
 }
 
 const { growthMs } = limits.disks;
-const numberOf = (value: unknown): number => (typeof value === 'number' ? value : 0);
 const isGrowing = ({ grewMs }: Count, now: Millis): boolean => grewMs > 0 && Math.abs(now - grewMs) < growthMs;
 
 export const savedDisks = (saved: unknown): KnownDisk[] =>

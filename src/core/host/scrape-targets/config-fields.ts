@@ -2,9 +2,11 @@
 //
 // Invariant: a field that no code asks for is an error, so nothing is skipped in silence.
 import { didYouMean } from '../../base/text/did-you-mean.ts';
+import { VedetteError } from '../../base/errors.ts';
+import { orError } from '../../base/fields.ts';
 import type { Millis } from '../../base/ids.ts';
 import { isObject } from '../../base/is-object.ts';
-import { promqlDuration } from '../../data/promql/literals.ts';
+import { countIn, flagIn, listIn, parsedIn, spanIn, textIn, textsIn } from '../../data/prometheus/yaml-fields.ts';
 import { sizeOf } from '../../base/text/units.ts';
 
 type Path = readonly (string | number)[];
@@ -97,13 +99,15 @@ export class Fields {
     for (const name of names) this.#asked.add(name);
   }
 
-  /** The value may be a secret, so no message quotes it. */
-  text(name: string, fallback = ''): string {
-    if (!this.has(name)) return fallback;
-    const value = this.values[name];
-    if (typeof value === 'string') return value;
-    this.report('error', name, `${name} must be a text; if it begins with { or [, put it in quotes`);
+  #read<T>(name: string, fallback: T, read: (values: Fields['values'], name: string, fallback: T) => T): T {
+    const value = this.has(name) ? orError(() => read(this.values, name, fallback)) : fallback;
+    if (!(value instanceof VedetteError)) return value;
+    this.report('error', name, value.message);
     return fallback;
+  }
+
+  text(name: string, fallback = ''): string {
+    return this.#read(name, fallback, textIn);
   }
 
   required(name: string): string {
@@ -111,60 +115,34 @@ export class Fields {
     return this.text(name);
   }
 
-  /** @param parse returns null for a wrong text. */
-  parsed<T>(name: string, fallback: T, expected: string, parse: (text: string) => T | null | undefined): T {
-    const text = this.text(name);
-    const value = text === '' ? fallback : parse(text);
-    if (value === null || value === undefined)
-      this.report('error', name, `${name} is ${shown(text)}; write ${expected}`);
-    return value ?? fallback;
-  }
-
-  /** Prometheus reads YAML 1.1, which has more words for a switch. */
   flag(name: string, fallback = false): boolean {
-    return this.parsed(name, fallback, 'true or false', (text) =>
-      /^(?:true|yes|y|on)$/i.test(text) ? true : /^(?:false|no|n|off)$/i.test(text) ? false : null,
-    );
+    return this.#read(name, fallback, flagIn);
   }
 
   count(name: string, fallback = 0): number {
-    return this.parsed(name, fallback, 'a whole number', (text) => {
-      const number = Number(text.replaceAll('_', ''));
-      return Number.isSafeInteger(number) && number >= 0 ? number : null;
-    });
+    return this.#read(name, fallback, countIn);
   }
 
   size(name: string): number {
-    return this.parsed(name, 0, 'a size such as 10MB', sizeOf);
+    return this.#read(name, 0, (values) => parsedIn(values, name, 0, 'a size such as 10MB', sizeOf));
   }
 
   /** As in Prometheus, 0 stands for the default. */
   duration(name: string, fallback: Millis): Millis {
-    const parse = (text: string) => (text === '0' ? 0 : promqlDuration(text));
-    return this.parsed(name, 0, 'a duration such as 15s or 1m30s', parse) || fallback;
+    return this.#read(name, 0, spanIn) || fallback;
   }
 
   choice<Word extends string>(name: string, words: readonly Word[], fallback: Word): Word {
     const parse = (text: string) => words.find((word) => word.toLowerCase() === text.toLowerCase());
-    return this.parsed(name, fallback, `one of ${words.join(', ')}`, parse);
-  }
-
-  #items(name: string): readonly unknown[] {
-    const value = this.has(name) ? this.values[name] : [];
-    if (Array.isArray(value)) return value;
-    this.report('error', name, `${name} must be a list: begin each item with "- ", or put them in [ ]`);
-    return [];
+    return this.#read(name, fallback, (values) => parsedIn(values, name, fallback, `one of ${words.join(', ')}`, parse));
   }
 
   texts(name: string): string[] {
-    const items = this.#items(name).map((item) => item ?? '');
-    if (items.every((item) => typeof item === 'string')) return items;
-    this.report('error', name, `each item of ${name} must be a text; if one has ": " or braces, put it in quotes`);
-    return [];
+    return this.#read(name, [], textsIn);
   }
 
   list(name: string): Fields[] {
-    return this.#items(name).map((item, at) => new Fields(this.#reading, [...this.#path, name, at], item));
+    return this.#read(name, [], listIn).map((item, at) => new Fields(this.#reading, [...this.#path, name, at], item));
   }
 
   map(name: string): Fields {

@@ -2,6 +2,7 @@
 import type { Millis } from '../../../../core/base/ids.ts';
 import { isObject } from '../../../../core/base/is-object.ts';
 import { limits } from '../../../../core/base/limits.ts';
+import { objectOf } from '../../../../core/base/text/loose-json.ts';
 import { sortedLabels } from '../../../../core/data/model/names.ts';
 import {
   type Assumption,
@@ -55,7 +56,6 @@ const NO_TOTAL = { bad: 0, firstMs: 0, lastMs: 0 };
 const NO_PART = { ...NO_TOTAL, successes: 0, recent: 0, good: 0, ms: 0 };
 const LATE_MS: Millis = 45_000;
 
-const objectIn = (saved: unknown): Saved => (isObject(saved) ? saved : {});
 
 function restoreTrial(harm: Harm, saved: Saved, nowMs: Millis): Trial {
   const judgment = { ...restored(NEW_JUDGMENT, migrateJudgment(saved)), recent: [], pending: [] };
@@ -66,7 +66,7 @@ function restoreTrial(harm: Harm, saved: Saved, nowMs: Millis): Trial {
 }
 
 function restoreTrouble(harm: Harm, { rest, parts, ...saved }: Saved, nowMs: Millis): Trouble {
-  const savedParts = Object.entries(objectIn(parts)).slice(0, limits.sites.partsMax);
+  const savedParts = Object.entries(objectOf(parts)).slice(0, limits.sites.partsMax);
   return {
     ...restoreTrial(harm, saved, nowMs),
     unexplained: [],
@@ -78,7 +78,7 @@ function restoreTrouble(harm: Harm, { rest, parts, ...saved }: Saved, nowMs: Mil
 /** @param silentMs the time for which its log was read before its first line. */
 export function createSite(key: string, now: Millis, nowMs: Millis, saved: Saved = {}, silentMs = 0): Site {
   const [container, unit, site = ''] = key.split('\n');
-  const troubles = (Object.keys(HARMS) as Harm[]).map((harm) => restoreTrouble(harm, objectIn(saved[harm]), nowMs));
+  const troubles = (Object.keys(HARMS) as Harm[]).map((harm) => restoreTrouble(harm, objectOf(saved[harm]), nowMs));
   const hasServed = troubles.some(({ harm, judgment }) => harm === 'failed' && judgment.all > 2 * judgment.bad);
   const fresh = { ...NEW_ASSUMPTION, learntMs: silentMs >= LEARNING_MS ? LEARNING_MS : 0 };
   return {

@@ -1,21 +1,19 @@
 // Reads Grafana's JSON, in which any field may be missing or of another type.
 import { invalidArgument } from '../../../base/errors.ts';
 import { isObject } from '../../../base/is-object.ts';
+import { fieldOf, type Json, objectOf, objectsIn, textOf } from '../../../base/text/loose-json.ts';
 import { readPattern } from '../patterns.ts';
 
-export type Json = Readonly<Record<string, unknown>>;
+export { type Json, objectsIn };
 
 /** Tells of something that looks different here. The panel is still drawn. */
 export type Note = (text: string) => void;
 
 /** Follows a path of fields. Returns an empty object if there is none at its end. */
-export function objectAt(value: unknown, ...path: string[]): Json {
-  const found = path.reduce((outer, field) => (isObject(outer) ? outer[field] : undefined), value);
-  return isObject(found) ? found : {};
-}
+export const objectAt = (value: unknown, ...path: string[]): Json => objectOf(fieldOf(value, ...path));
 
-export const objectsIn = (value: unknown): Json[] => (Array.isArray(value) ? value.filter(isObject) : []);
-export const textIn = (value: unknown): string => (['string', 'number'].includes(typeof value) ? String(value) : '');
+/** Grafana writes false for a text that is not set, such as `refresh`. */
+export const textIn = (value: unknown): string => (typeof value === 'boolean' ? '' : textOf(value));
 export const textsIn = (value: unknown): string[] =>
   value === undefined || value === null ? [] : [value].flat().map(textIn);
 
