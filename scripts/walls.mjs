@@ -103,6 +103,8 @@ const BARE_URL =
 const URL_FILES = ['src/core/base/net/url.ts', 'src/actors/base/stores/'];
 const VARINT = /\/ (?:128|0x80)\)|\*= (?:128|0x80)\b|& (?:127|0x7f)\b/;
 const VARINT_FILE = 'src/core/base/varint.ts';
+const EVICTION = /\.size (?:>=?|===) [^=]*\) [\w.#]+\.clear\(\)|\.delete\((?:oldest\)|.*\.next\(\)\.value)/;
+const EVICTION_FILE = 'src/core/base/bounded-map.ts';
 const PLATFORM = /\bprocess\.platform\b/;
 const PLATFORM_FILE = 'src/actors/base/stores/platform.ts';
 
@@ -231,6 +233,7 @@ function checkLines(file, text) {
     [isTimeless, TIME_AND_RANDOM, (found) => `law 9: only port adapters may use ${found}; use a Clock or a Random`],
     [file !== PLATFORM_FILE, PLATFORM, (found) => `use ${PLATFORM_FILE} instead of ${found}`],
     [file !== VARINT_FILE, VARINT, () => `use ${VARINT_FILE} to read or write a varint`],
+    [file !== EVICTION_FILE, EVICTION, () => `use BoundedMap of ${EVICTION_FILE} to limit a map`],
     [isPure, IO_GLOBALS, (found) => `law 1: ${found} does I/O; use events and effects instead`],
     [isIn(file, QUERY_FOLDERS), WINDOW, (found) => `law 6: use actors/query/reader/reader.ts instead of ${found}`],
     [isMachine, PROMISES, (found) => `law 1: machines must not use promises (${found})`],

@@ -1,4 +1,5 @@
 // GET /api/v1/logs (docs/logs.md).
+import { BoundedMap } from '../../../core/base/bounded-map.ts';
 import { SEARCHED } from '../../../core/features/control/audit-log.ts';
 import { cached } from '../../../core/base/cached.ts';
 import { invalidArgument } from '../../../core/base/errors.ts';
@@ -96,7 +97,7 @@ function shortList(names: readonly string[]): string {
 
 /** Following repeats a search every few seconds. So one that a recent entry includes is not written again. */
 function createAudit({ record, clock }: LogRoutePorts): (who: string, search: Search) => Promise<void> {
-  const recent = new Map<string, { readonly at: Millis; readonly fromMs: Millis; readonly written: Promise<void> }>();
+  const recent = new BoundedMap<string, { readonly at: Millis; readonly fromMs: Millis; readonly written: Promise<void> }>(REMEMBERED_MAX);
   const timeText = (ms: Millis) => new Date(ms).toISOString().replace(/\.\d+/, '');
   return (who, { hosts, question: { fromMs, toMs, units, containers, text, priority } }) => {
     const filters = [
@@ -108,7 +109,7 @@ function createAudit({ record, clock }: LogRoutePorts): (who: string, search: Se
     ].filter(Boolean);
     const at = clock.monotonic();
     for (const [old, entry] of recent)
-      if (at - entry.at > auditedMs || recent.size > REMEMBERED_MAX) recent.delete(old);
+      if (at - entry.at > auditedMs) recent.delete(old);
     const key = JSON.stringify([who, toMs, hosts, units, containers, priority, text]);
     const earlier = recent.get(key);
     if (earlier !== undefined && earlier.fromMs <= fromMs) return earlier.written;

@@ -9,6 +9,7 @@ import { rmSync, statSync } from 'node:fs';
 import type { Server, ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
+import { BoundedMap } from '../../../core/base/bounded-map.ts';
 import {
   type Container,
   type ContainerEvent,
@@ -42,12 +43,10 @@ export async function serveRelay(
   const isAllowed = matchesAny(logs);
   let listed = new Set<string>();
   /** The containers of the last events, oldest first. */
-  const heard = new Set<string>();
+  const heard = new BoundedMap<string, true>(limits.containers.followedMax);
 
   function passOn(event: ContainerEvent, response: ServerResponse): void {
-    heard.delete(event.id);
-    heard.add(event.id);
-    if (heard.size > limits.containers.followedMax) heard.delete(heard.values().next().value ?? '');
+    heard.set(event.id, true);
     if (response.writableLength > UNSENT_BYTES_MAX) response.destroy();
     else response.write(`${JSON.stringify(event)}\n`);
   }

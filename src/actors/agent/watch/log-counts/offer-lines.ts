@@ -1,6 +1,7 @@
 // Takes the wrapping of the journal, syslog, Docker and Podman off each line, and offers it to the counters.
 //
 // Invariant: the requests that a server sends to syslog are counted in one place. That is the journal if it has them, or else one file.
+import { BoundedMap } from '../../../../core/base/bounded-map.ts';
 import { cached } from '../../../../core/base/cached.ts';
 import { containerOfEntry } from '../../../../core/host/containers/claimed-name.ts';
 import { lastingName } from '../../../../core/host/containers/container.ts';
@@ -54,7 +55,7 @@ const UNWRAP = {
 };
 
 export function offerLines({ clock, hostname, ownUid, requests, failures }: OfferPorts) {
-  const sources = new Map<string, LogSource>();
+  const sources = new BoundedMap<string, LogSource>(4 * filesMax);
   /** By server: where its requests were last counted. */
   const places = new Map<string, { readonly place: string; readonly at: Millis }>();
   /** A syslog server also has the lines of other hosts. */
@@ -67,7 +68,6 @@ export function offerLines({ clock, hostname, ownUid, requests, failures }: Offe
   let readMs = clock.now();
 
   function sourceOf(unit: string, container: string, file: string): LogSource {
-    if (sources.size > 4 * filesMax) sources.clear();
     const key = `${unit} ${container} ${file}`;
     const create = () => ({ unit: container === '' ? lastingUnit(unit) : '', container: lastingName(container), file });
     return sources.get(key) ?? cached(sources, copyOf(key), () => structuredClone(create()));
