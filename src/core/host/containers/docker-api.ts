@@ -2,15 +2,13 @@
 import { unavailable } from '../../base/errors.ts';
 import type { Millis } from '../../base/ids.ts';
 import { isObject } from '../../base/is-object.ts';
+import { fieldOf, numberOf } from '../../base/text/loose-json.ts';
 import { type Container, type ContainerEvent, isContainerId, type Listed, type State } from './container.ts';
 
 const TEXT_LENGTH_MAX = 200;
 const PORTS_MAX = 10;
 
-export const fieldOf = (json: unknown, ...path: readonly string[]): unknown =>
-  path.reduce((value, name) => (isObject(value) ? value[name] : undefined), json);
 export const textOf = (value: unknown): string => (typeof value === 'string' ? value.slice(0, TEXT_LENGTH_MAX) : '');
-export const numberOf = (value: unknown): number => (typeof value === 'number' && Number.isFinite(value) ? value : 0);
 /** The engines write the year 1 for never. */
 export const timeOf = (value: unknown): Millis => Math.max(0, Date.parse(textOf(value)) || 0);
 

@@ -1,10 +1,11 @@
 // The lines that the alert about a container gets: from its log, and what the engine says about its start or its health check.
 import { limits } from '../../base/limits.ts';
+import { fieldOf } from '../../base/text/loose-json.ts';
 import { chooseLines } from '../log-lines/choose-lines.ts';
 import { type Line, plainLine } from '../log-lines/lines.ts';
 import { createLogParser } from '../log-search/container-log.ts';
 import type { Container } from './container.ts';
-import { fieldOf, parseContainer, timeOf } from './docker-api.ts';
+import { parseContainer, timeOf } from './docker-api.ts';
 
 function parseLog(bytes: Uint8Array): Line[] {
   const parser = createLogParser('');

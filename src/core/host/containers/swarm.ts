@@ -5,7 +5,8 @@ import { cached } from '../../base/cached.ts';
 import { unavailable } from '../../base/errors.ts';
 import type { Millis } from '../../base/ids.ts';
 import { limits } from '../../base/limits.ts';
-import { fieldOf, numberOf, textOf, timeOf } from './docker-api.ts';
+import { fieldOf, numberOf } from '../../base/text/loose-json.ts';
+import { textOf, timeOf } from './docker-api.ts';
 
 export interface LackingService {
   readonly id: string;
