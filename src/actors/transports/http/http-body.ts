@@ -4,6 +4,7 @@ import { gunzip } from 'node:zlib';
 import { checkCount, tooLargeBody } from '../../../core/base/decoded-size.ts';
 import { invalidArgument, systemCode, VedetteError } from '../../../core/base/errors.ts';
 import { decoded } from '../../../core/base/net/http-url.ts';
+import { decodeBody } from '../../../core/base/text/decode-text.ts';
 import { parseRequestJson } from '../../../core/base/text/request-json.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { sizeText } from '../../../core/base/text/units.ts';
@@ -49,13 +50,13 @@ async function parseBody(request: IncomingMessage, kind: BodyKind): Promise<unkn
   const isZipped = request.headers['content-encoding']?.toLowerCase() === 'gzip';
   const content = isZipped ? await unzipInTurn(() => unzip(sent, bytesMax)) : sent;
   if (kind === 'bytes') return content;
-  const text = content.toString('utf8');
   if (kind === 'form') {
+    const text = content.toString('utf8');
     checkCount(text.split('&', formFieldsMax + 1).length, formFieldsMax, 'fields');
     checkEscapes(text, 'body');
     return new URLSearchParams(text);
   }
-  return parseRequestJson(text);
+  return parseRequestJson(decodeBody(content, request.headers['content-type']));
 }
 
 /** Reads the start of a body, and discards the rest. */

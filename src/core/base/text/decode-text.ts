@@ -37,6 +37,15 @@ function decodeStrictly(bytes: Uint8Array, charset: string): string | null {
   }
 }
 
+/** Decodes the body of a request. @throws VedetteError INVALID_ARGUMENT */
+export function decodeBody(bytes: Uint8Array, contentType?: string): string {
+  const charset = declaredCharset(bytes, contentType) ?? 'utf-8';
+  const text = decodeStrictly(bytes, charset);
+  if (text !== null) return text;
+  const remedy = 'send UTF-8, or name its charset in the header Content-Type';
+  throw invalidArgument('body', `the body is not ${charset.toUpperCase()}; ${remedy}`);
+}
+
 /** A mark can begin any line, because people join files with `cat`. */
 const normalized = (text: string): string => text.replace(/\r{0,2}\n|\r/g, '\n').replace(/^\ufeff+/gm, '');
 
