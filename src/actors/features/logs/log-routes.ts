@@ -97,7 +97,10 @@ function shortList(names: readonly string[]): string {
 
 /** Following repeats a search every few seconds. So one that a recent entry includes is not written again. */
 function createAudit({ record, clock }: LogRoutePorts): (who: string, search: Search) => Promise<void> {
-  const recent = new BoundedMap<string, { readonly at: Millis; readonly fromMs: Millis; readonly written: Promise<void> }>(REMEMBERED_MAX);
+  const recent = new BoundedMap<
+    string,
+    { readonly at: Millis; readonly fromMs: Millis; readonly written: Promise<void> }
+  >(REMEMBERED_MAX);
   const timeText = (ms: Millis) => new Date(ms).toISOString().replace(/\.\d+/, '');
   return (who, { hosts, question: { fromMs, toMs, units, containers, text, priority } }) => {
     const filters = [
@@ -108,8 +111,7 @@ function createAudit({ record, clock }: LogRoutePorts): (who: string, search: Se
       text ? `text ${JSON.stringify(text)}` : '',
     ].filter(Boolean);
     const at = clock.monotonic();
-    for (const [old, entry] of recent)
-      if (at - entry.at > auditedMs) recent.delete(old);
+    for (const [old, entry] of recent) if (at - entry.at > auditedMs) recent.delete(old);
     const key = JSON.stringify([who, toMs, hosts, units, containers, priority, text]);
     const earlier = recent.get(key);
     if (earlier !== undefined && earlier.fromMs <= fromMs) return earlier.written;

@@ -119,7 +119,9 @@ function createTrust(secureContext: SecureContext, { fingerprints, bySubject }: 
   };
 }
 
-const kept = new BoundedMap<string, { readonly trust: Trust; readonly version: string; readonly untilMs: number }>(KEPT_MAX);
+const kept = new BoundedMap<string, { readonly trust: Trust; readonly version: string; readonly untilMs: number }>(
+  KEPT_MAX,
+);
 
 /** @param withSystem true to trust the host's authorities besides `ca`. @throws if `cert` and `key` are no pair. */
 export function trustOf({ ca = '', cert, key, tlsVersion, authorities }: TlsOptions, withSystem = ca === ''): Trust {

@@ -28,7 +28,9 @@ export const logFormatFlag: Flag = {
 
 let format: (typeof FORMATS)[number] = 'text';
 let warningsLogged = 0;
-const recent = new BoundedMap<string, { readonly at: number; readonly warningsLogged: number; suppressed: number }>(REMEMBERED);
+const recent = new BoundedMap<string, { readonly at: number; readonly warningsLogged: number; suppressed: number }>(
+  REMEMBERED,
+);
 
 /** @throws VedetteError INVALID_ARGUMENT for an unknown format. */
 export function setLogFormat(name: string): void {

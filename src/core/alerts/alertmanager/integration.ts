@@ -6,7 +6,16 @@ import { didYouMean } from '../../base/text/did-you-mean.ts';
 import { invalidArgument } from '../../base/errors.ts';
 import { checkFields, inside } from '../../base/fields.ts';
 import type { Json } from '../../base/text/loose-json.ts';
-import { countIn, fieldsIn, flagIn, itemsIn, mapIn, pairsIn, textIn, within } from '../../data/prometheus/yaml-fields.ts';
+import {
+  countIn,
+  fieldsIn,
+  flagIn,
+  itemsIn,
+  mapIn,
+  pairsIn,
+  textIn,
+  within,
+} from '../../data/prometheus/yaml-fields.ts';
 import type { ReceiverKind } from '../receivers/kind-names.ts';
 
 /** A `text` is a template, and `texts` are templates by name, which a `tree` may nest. An array is a list of such items. */

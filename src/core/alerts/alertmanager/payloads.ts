@@ -40,7 +40,6 @@ const HELD_LENGTH_MAX = 800;
 
 const withoutEmpty = (fields: Json): Json => filterValues(fields, (value) => value !== '' && value !== undefined);
 
-
 /** Call it last, so that it knows of all failures. */
 function withFailure(fill: Filler, text: string, escape = (plain: string) => plain): string {
   return fill.failure() === '' ? text : `${text}\n\n(${escape(oneLine(fill.failure()))})`.trimStart();

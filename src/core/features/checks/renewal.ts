@@ -37,7 +37,9 @@ export const mostUrgent = (all: readonly Renewal[]): Renewal | undefined =>
 /** The certificates that the runs of one check have seen. Times are monotonic. */
 export class SeenCertificates {
   /** By their ends; the last seen comes last. `gap` is the largest number of runs after which one has returned. */
-  private readonly seen = new BoundedMap<Millis, { readonly at: Millis; readonly run: number; readonly gap: number }>(rememberedMax);
+  private readonly seen = new BoundedMap<Millis, { readonly at: Millis; readonly run: number; readonly gap: number }>(
+    rememberedMax,
+  );
   private runs = 0;
 
   /** @param endMs null if no certificate of this run counts. */

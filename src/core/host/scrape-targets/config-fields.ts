@@ -134,7 +134,9 @@ export class Fields {
 
   choice<Word extends string>(name: string, words: readonly Word[], fallback: Word): Word {
     const parse = (text: string) => words.find((word) => word.toLowerCase() === text.toLowerCase());
-    return this.#read(name, fallback, (values) => parsedIn(values, name, fallback, `one of ${words.join(', ')}`, parse));
+    return this.#read(name, fallback, (values) =>
+      parsedIn(values, name, fallback, `one of ${words.join(', ')}`, parse),
+    );
   }
 
   texts(name: string): string[] {

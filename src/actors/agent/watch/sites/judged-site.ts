@@ -56,7 +56,6 @@ const NO_TOTAL = { bad: 0, firstMs: 0, lastMs: 0 };
 const NO_PART = { ...NO_TOTAL, successes: 0, recent: 0, good: 0, ms: 0 };
 const LATE_MS: Millis = 45_000;
 
-
 function restoreTrial(harm: Harm, saved: Saved, nowMs: Millis): Trial {
   const judgment = { ...restored(NEW_JUDGMENT, migrateJudgment(saved)), recent: [], pending: [] };
   const { bad, firstMs } = restored({ ...NO_TOTAL, firstMs: nowMs - TERMS[harm].spanMs }, saved['total']);

@@ -6,7 +6,10 @@ const ENTRY_BYTES = 600;
 
 /** A cache that drops the least recently used values. */
 export class Kept<Value> {
-  readonly #entries = new BoundedMap<string, { readonly value: Value; readonly bytes: number }>(0, ({ bytes }) => bytes);
+  readonly #entries = new BoundedMap<string, { readonly value: Value; readonly bytes: number }>(
+    0,
+    ({ bytes }) => bytes,
+  );
   readonly #bytesMax: () => number;
 
   constructor(bytesMax: () => number) {
