@@ -1,7 +1,7 @@
 // A map with a limit, for caches and for what is remembered of senders. A full map forgets its oldest entries.
 //
-// The package lru-cache would cost too much in an agent, which runs without V8's optimizer. A look-up there takes four times as long, and
-// each cache takes 5 KB more. An agent has five for each site, and uses them for each line of an access log.
+// The package lru-cache would cost too much in an agent, which runs without V8's optimizer. It makes counting a line of an access log
+// about a tenth slower, and takes 5 KB more for each cache. An agent has five caches for each site.
 
 /** Moving an entry is costly, and the order matters only when the map is fuller than this. */
 const NEARLY_FULL = 0.8;

@@ -5,10 +5,10 @@
 import { existsSync, lstatSync, statSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
+import { fieldOf } from '../../../core/base/text/loose-json.ts';
 import type { Container } from '../../../core/host/containers/container.ts';
 import {
   EVENT_FILTERS,
-  fieldOf,
   parseContainer,
   parseEvent,
   parseList,

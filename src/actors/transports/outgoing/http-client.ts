@@ -5,7 +5,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import { cached } from '../../../core/base/cached.ts';
-import { describeError, systemCode } from '../../../core/base/errors.ts';
+import { describeError } from '../../../core/base/errors.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { toUrl } from '../../../core/base/net/url.ts';
@@ -197,8 +197,8 @@ export async function httpRequest(request: HttpRequest, options: HttpOptions): P
   function failed(error: unknown): never {
     close();
     if (signal.aborted) throw signal.reason;
-    if (!/^HPE_/.test(systemCode(error))) throw error;
-    const fault = describeError(error).replace('Parse Error: ', '');
+    const [, fault] = /^Parse Error: (.*)/.exec(describeError(error)) ?? [];
+    if (fault === undefined) throw error;
     throw new Error(`the response is not valid HTTP: ${fault}`, { cause: error });
   }
 

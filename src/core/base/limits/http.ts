@@ -20,7 +20,7 @@ export const http = {
   names: {
     /** If the system has not found a name after this time, the hosts file and DNS are asked directly, too. */
     directlyAfterMs: 250,
-    /** After this time, the last answer counts, if it is younger than `recentMs`. With more than `recentMax` names, all are forgotten. */
+    /** After this time, the last answer counts, if it is younger than `recentMs`. With more than `recentMax` names, the oldest are forgotten. */
     recentAfterMs: 1_000,
     recentMs: 10 * 60_000,
     recentMax: 20_000,
