@@ -7,12 +7,7 @@ import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
 import { fieldOf } from '../../../core/base/text/loose-json.ts';
 import type { Container } from '../../../core/host/containers/container.ts';
-import {
-  EVENT_FILTERS,
-  parseContainer,
-  parseEvent,
-  parseList,
-} from '../../../core/host/containers/docker-api.ts';
+import { EVENT_FILTERS, parseContainer, parseEvent, parseList } from '../../../core/host/containers/docker-api.ts';
 import { findLacking, type SwarmState } from '../../../core/host/containers/swarm.ts';
 import { systemCode, unavailable } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
