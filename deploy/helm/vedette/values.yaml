@@ -18,7 +18,6 @@ broker:
     className: ""
   flags:
     memory: 512M
-    retention: 7d
     retention-bytes: 50%
   # A memory limit should be 1.5 GB above `flags.memory`.
   resources:

@@ -49,6 +49,12 @@ function createRecord(ports: AlertsPorts): AlertContext['record'] {
   };
 }
 
+/** While messages are held, those who send them see no receivers. So nothing counts as sent, or as failed. */
+const unlessHeld =
+  ({ upkeep }: AlertsPorts, receivers: AlertContext['receivers']): AlertContext['receivers'] =>
+  () =>
+    upkeep.holdsMessages() ? new Map() : receivers();
+
 /** The alarms about problems in which nothing can be recorded. */
 function createOutageAlarms(ports: AlertContext, isOverloadToBlame: () => boolean) {
   const { hasLeader, record } = ports;
@@ -143,14 +149,15 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   });
   const notifier = createNotifier({
     ...context,
-    receivers: documents.allReceivers,
+    receivers: unlessHeld(ports, documents.allReceivers),
     isAnnounced: (alert) => overloadAlarm.hasAnnounced(alert),
     isExplaining: (alert) => explainer.isExplaining(alert),
     linesOf: (alert) => state.excerpts.linesOf(alert),
   });
   control.work.add(notifier.pause);
-  const overloadAlarm = createOverloadAlarm(context);
-  const outageAlarms = createOutageAlarms(context, overloadAlarm.explainsOutage);
+  const ofAlarms = { ...context, receivers: unlessHeld(ports, context.receivers) };
+  const overloadAlarm = createOverloadAlarm(ofAlarms);
+  const outageAlarms = createOutageAlarms(ofAlarms, overloadAlarm.explainsOutage);
   const silences = createSilences(context);
 
   return {

@@ -10,6 +10,7 @@ import { type Handlers, handlersOf, type MonitorService } from '../base/api/moni
 import { createLocalPool } from '../base/api/query-client.ts';
 import { createAggregates } from '../query/queries/aggregates.ts';
 import { createReader } from '../query/reader/create-reader.ts';
+import { withLosses } from '../query/reader/with-losses.ts';
 import type { ClusterConfig } from '../cluster/control/cluster-config.ts';
 import type { ClusterEvents } from '../cluster/control/cluster-events.ts';
 import type { ControlGroup } from '../cluster/control/control-group.ts';
@@ -35,6 +36,7 @@ import type { WindowBudget } from '../cluster/shard/window/window-budget.ts';
 import { createSubscriptions } from '../query/subscriptions/subscriptions.ts';
 import { type Targets, TARGETS_PATH } from '../features/targets/targets.ts';
 import type { Checks } from '../features/checks/checks.ts';
+import type { Upkeep } from '../features/upkeep/upkeep.ts';
 import type { BrokerPorts } from './broker.ts';
 import type { Directory } from '../cluster/shard/directory.ts';
 import type { MemoryGuard } from './memory-guard.ts';
@@ -61,6 +63,7 @@ export interface BrokerServicePorts {
     readonly handlers: ControlHandlers;
     readonly targets: Targets;
     readonly checks: Checks;
+    readonly upkeep: Pick<Upkeep, 'losses'>;
   };
   readonly alerts: PromqlPorts['alerts'];
   /** The error for calls at the moment; null if they are accepted. */
@@ -122,19 +125,14 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
   stops.add(history);
   const { samples, imports } = createIntakes({ ...ports, broker, directory, config }, ingest, history);
   const storage = stops.add(createBrokerStorage({ ...broker, redis: broker.redis ?? null, directory, readers }));
-  const reader = createReader({
-    budget,
-    pool: broker.compute,
-    files: history,
-    admit: guard.admit,
-    redis: storage.reads,
-    published: broker.redis?.aggregates ?? null,
-  });
+  const losses = () => ports.controlClients().upkeep.losses();
+  const sources = { budget, pool: broker.compute, files: history, admit: guard.admit, redis: storage.reads };
+  const reader = withLosses(createReader({ ...sources, published: broker.redis?.aggregates ?? null }), losses);
   const aggregates = createAggregates({ directory, clock, reach, reader });
   const queries = createQueries({ directory, clock, reach, reader });
   const explain = createExplain({ directory, clock, reach, reader });
   const memoryBytes = () => guard.rowBytes(config()['memory.windowBytes'] || broker.memoryBytes);
-  const promql = createPromql({ directory, clock, reach, reader, warn, alerts: ports.alerts, memoryBytes });
+  const promql = createPromql({ directory, clock, reach, reader, warn, alerts: ports.alerts, memoryBytes, losses });
   stops.add(promql.stepCache);
   const prometheus = createPrometheusApi(promql, clock, ports.controlClients);
   const tsdbStatus = createTsdbStatus({ directory, clock, reach });

@@ -64,11 +64,26 @@ function poolOfRules({ broker: { clock }, directory, parts: { service } }: Contr
   return createLocalPool({ ...service, aggregate });
 }
 
-const absencePorts = ({ id, noteFile, hostSleeps = false }: BrokerPorts) => ({
-  self: id,
-  ranUntilMs: savedTimeIn(noteFile)?.clockMs,
-  hostSleeps,
-});
+function startUpkeep({ broker, control, directory, parts }: ControlClientPorts, documents: DocumentPorts) {
+  const { id, noteFile, hostSleeps = false, identity, say } = broker;
+  return createUpkeep({
+    ...documents,
+    state: control.state,
+    self: id,
+    ranUntilMs: savedTimeIn(noteFile)?.clockMs,
+    hostSleeps,
+    isLeading: parts.leader.isLeading,
+    hasLeader: () => control.raft.status.leader !== null,
+    noteFile,
+    shards: directory.shards,
+    changes: merge(control.changes, directory.changes),
+    cluster: () => identity.identity.cluster,
+    reporting: () => parts.ingest.logAgents().map(({ hostId }) => hostId),
+    pool: createLocalPool(parts.service),
+    audit: (what) => documents.change({ audited: { who: id, what } }),
+    say,
+  });
+}
 
 export function createControlClients(ports: ControlClientPorts) {
   const { broker, control, admin, parts, directory, peers, stops } = ports;
@@ -106,13 +121,7 @@ export function createControlClients(ports: ControlClientPorts) {
   const targets = createTargets({ isLeading, tokenHosts, clock });
   const leaderChanges = merge(control.raft.statusChanges, control.changes);
   for (const { noteLeader } of [checks.votes, targets]) stops.add(consume(leaderChanges, noteLeader));
-  const upkeep = createUpkeep({
-    ...documents,
-    ...absencePorts(broker),
-    isLeading,
-    hasLeader: () => control.raft.status.leader !== null,
-  });
-  stops.add(upkeep);
+  const upkeep = stops.add(startUpkeep(ports, documents));
   const alerts = createAlerts({
     self: id,
     control,

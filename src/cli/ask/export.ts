@@ -1,7 +1,6 @@
-// `vedette export`: writes the history of one broker, which may be running or not, as Parquet files.
+// `vedette export`: writes the history of brokers, which may be running or not, as Parquet files.
 import { existsSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve, sep } from 'node:path';
-import { listFiles } from '../../actors/storage/history/files/listed-files.ts';
 import {
   correctedJobs,
   type ExportJob,
@@ -18,7 +17,7 @@ import { cached } from '../../core/base/cached.ts';
 import { hasCode, invalidArgument } from '../../core/base/errors.ts';
 import { covers, type HistoryFile } from '../../core/data/history/files.ts';
 import type { Command, Values } from '../common/flags.ts';
-import { findBroker, historyDataFlag, NO_FILES, temporaryDirectory } from '../common/local-history.ts';
+import { findHistory, historyFlags, type LocalHistory, NO_FILES, temporaryDirectory } from '../common/local-history.ts';
 import { printable } from '../common/print/printable.ts';
 import { hint } from '../common/process/process.ts';
 import { openProgress } from '../common/print/progress.ts';
@@ -31,7 +30,7 @@ export const exportCommand: Command = {
   details: 'Run it again to add what is new. What has expired at the broker stays in DIR.',
   words: 'DIR',
   flags: {
-    data: historyDataFlag,
+    ...historyFlags,
     json: { help: 'print the result as JSON' },
   },
   run: runExport,
@@ -51,15 +50,15 @@ async function runExport(values: Values): Promise<number> {
   if (target === '' || more.length > 0)
     throw invalidArgument('words', 'vedette export needs one directory for the files: vedette export DIR');
   const disk = createNodeDisk();
-  const data = findBroker(disk, values.optional('data'));
-  checkApart(data, target);
+  const history = findHistory(disk, values);
+  for (const data of history.directories) checkApart(data, target);
   const lock = disk.lock(join(target, '.lock'));
   const progress = openProgress();
   const report: Report = { written: 0, bytes: 0, skipped: 0, damaged: [] };
   try {
-    claim(disk, data, target);
+    claim(disk, history.directories[0], target);
     const ports = { disk, engine: createParquetEngine(temporaryDirectory('export')) };
-    await exportAll(ports, data, target, report, progress.say);
+    await exportAll(ports, history, target, report, progress.say);
   } finally {
     progress.end();
     lock.release();
@@ -68,14 +67,14 @@ async function runExport(values: Values): Promise<number> {
   for (const path of damaged) hint(`${path} is damaged or lost, so rows of its time were not exported`);
   if (written + skipped + damaged.length === 0) hint(NO_FILES);
   const text = `wrote ${written} ${written === 1 ? 'file' : 'files'} to ${printable(target)}, and skipped ${skipped} that it had\n`;
-  printAnswer(values, { directory: target, ...report }, text);
+  printAnswer(values, { directory: target, ...report, complete: history.isWhole && damaged.length === 0 }, text);
   return damaged.length === 0 ? 0 : 1;
 }
 
 /** If the broker merges, converts or removes a file meanwhile, the next round finds its rows. */
 async function exportAll(
   ports: ExportPorts,
-  data: string,
+  history: LocalHistory,
   target: string,
   report: Report,
   say: (text: string) => void,
@@ -83,10 +82,10 @@ async function exportAll(
   const { disk } = ports;
   const damaged = new Set<string>();
   const isListed = ({ path }: { readonly path: string }) =>
-    listFiles(disk, data).some(({ raw, minute }) => [...raw.files, ...minute.files].some((file) => file.path === path));
+    history.list().some(({ raw, minute }) => [...raw.files, ...minute.files].some((file) => file.path === path));
   for (let round = 0, hasChanged = true; hasChanged; round++) {
     hasChanged = false;
-    const shards = listFiles(disk, data);
+    const shards = history.list();
     const exported = new Map<string, readonly HistoryFile[]>();
     const isDone = (job: ExportJob) =>
       covers(

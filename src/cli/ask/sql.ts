@@ -1,14 +1,9 @@
-// `vedette sql`: read-only SQL over the history files of one broker, which may be running or not. The table `samples` has every sample, and
+// `vedette sql`: read-only SQL over the history files of brokers, which may be running or not. The table `samples` has every sample, and
 // `minutes` has a summary of each series for each minute.
 import { resolve } from 'node:path';
 import { type DuckDBConnection, StatementType } from '@duckdb/node-api';
 import { blockTools } from '../../actors/storage/history/blocks/node-tools.ts';
-import {
-  type ListedFile,
-  type ListedShard,
-  listFiles,
-  withSize,
-} from '../../actors/storage/history/files/listed-files.ts';
+import { type ListedFile, type ListedShard, withSize } from '../../actors/storage/history/files/listed-files.ts';
 import { blockRows, openBlocks } from '../../actors/storage/history/parquet/block-views.ts';
 import { checkFile } from '../../actors/storage/history/parquet/check-files.ts';
 import { openDatabase, pathAsGlob, quoted } from '../../actors/storage/history/parquet/database.ts';
@@ -18,7 +13,7 @@ import { createNodeDisk } from '../../actors/base/stores/disk/node-disk.ts';
 import { describeError, invalidArgument, VedetteError } from '../../core/base/errors.ts';
 import { limits } from '../../core/base/limits.ts';
 import type { Command, Values } from '../common/flags.ts';
-import { findBroker, historyDataFlag, NO_FILES, temporaryDirectory } from '../common/local-history.ts';
+import { findHistory, historyFlags, NO_FILES, temporaryDirectory } from '../common/local-history.ts';
 import { jsonLine, printable, printableLines } from '../common/print/printable.ts';
 import { hint } from '../common/process/process.ts';
 import { SUMMARIES } from '../summaries.ts';
@@ -28,7 +23,7 @@ export const sqlCommand: Command = {
   summary: SUMMARIES.sql,
   words: '"SELECT …"',
   flags: {
-    data: historyDataFlag,
+    ...historyFlags,
     json: { help: 'one JSON object for each row' },
   },
   run: runSql,
@@ -44,9 +39,9 @@ async function runSql(values: Values): Promise<number> {
   const sql = values.words.join(' ').trim();
   if (sql === '') throw invalidArgument('words', `vedette sql needs a query: vedette sql "select …"; ${TABLES}`);
   const disk = createNodeDisk();
-  const data = findBroker(disk, values.optional('data'));
+  const history = findHistory(disk, values);
   const temporary = temporaryDirectory('sql');
-  let shards = await checkedFiles(disk, data);
+  let shards = await checkedFiles(history.list());
   describeFiles(shards);
   for (let attempt = 1; ; attempt++) {
     const { sqlThreads, sqlMemoryBytes } = limits.history;
@@ -55,19 +50,18 @@ async function runSql(values: Values): Promise<number> {
     try {
       const rows = await query(disk, connection, shards, sql);
       process.stdout.write(values.switch('json') ? rows.map((row) => jsonLine(row)).join('') : tableOf(rows));
-      return 0;
+      return missingIn(shards).every((file) => isAccepted(disk, file)) || values.switch('partial') ? 0 : 1;
     } catch (error) {
       if (attempt === ATTEMPTS || filesOf(shards).every(({ path }) => disk.exists(path))) throw error;
     }
     connection.closeSync();
     database.closeSync();
-    shards = await checkedFiles(disk, data);
+    shards = await checkedFiles(history.list());
   }
 }
 
 /** Counts a damaged Parquet file as missing. DuckDB would not notice the damage. */
-async function checkedFiles(disk: Disk, data: string): Promise<ListedShard[]> {
-  const shards = listFiles(disk, data);
+async function checkedFiles(shards: readonly ListedShard[]): Promise<ListedShard[]> {
   const damaged = new Set<ListedFile>();
   for (const file of filesOf(shards))
     if (file.format === 'parquet') await checkFile(file.path).catch(() => damaged.add(file));
@@ -81,9 +75,14 @@ async function checkedFiles(disk: Disk, data: string): Promise<ListedShard[]> {
 const filesOf = (shards: readonly ListedShard[]): ListedFile[] =>
   shards.flatMap(({ raw, minute }) => [...raw.files, ...minute.files]);
 
+const missingIn = (shards: readonly ListedShard[]): ListedFile[] =>
+  shards.flatMap(({ raw, minute }) => [...raw.missing, ...minute.missing]);
+
+const isAccepted = (disk: Disk, { path }: ListedFile): boolean =>
+  path.endsWith('.damaged') && disk.exists(path.replace(/damaged$/, 'accepted'));
+
 function describeFiles(shards: readonly ListedShard[]): void {
-  for (const { path } of shards.flatMap(({ raw, minute }) => [...raw.missing, ...minute.missing]))
-    hint(`the rows of ${path} are missing`);
+  for (const { path } of missingIn(shards)) hint(`the rows of ${path} are missing`);
   const completeMs = Math.min(Date.now(), ...shards.flatMap(({ minute }) => minute.files.at(-1)?.toMs ?? []));
   if (filesOf(shards).length === 0) hint(NO_FILES);
   else if (process.stderr.isTTY) hint(`rows after ${new Date(completeMs).toISOString()} may not be in files yet`);

@@ -1,11 +1,19 @@
-// For the commands that read the history files of a broker on this host.
+// For the commands that read the history files of brokers on this host.
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Disk } from '../../actors/base/stores/disk/disk.ts';
 import { removeBusyDirectory } from '../../actors/base/stores/disk/remove-busy-directory.ts';
-import { invalidArgument } from '../../core/base/errors.ts';
+import { type Identity, readIdentity } from '../../actors/base/stores/identity.ts';
+import { FileListStore } from '../../actors/storage/history/files/file-list.ts';
+import { type ListedShard, listFiles } from '../../actors/storage/history/files/listed-files.ts';
+import { historyDirectories } from '../../actors/storage/history/files/shard-files.ts';
+import { cached } from '../../core/base/cached.ts';
+import type { ShardId } from '../../core/base/ids.ts';
+import { lossText, shardsText } from '../../core/features/upkeep/recovery.ts';
+import { invalidArgument, VedetteError } from '../../core/base/errors.ts';
 import { installedBroker } from '../install/installed.ts';
-import type { Flag } from './flags.ts';
+import type { Flags, Values } from './flags.ts';
+import { holdingsIn } from './local-holdings.ts';
 import { hint } from './process/process.ts';
 import { STOP_SIGNALS } from './process/programs.ts';
 
@@ -13,28 +21,89 @@ const UP_DATA = './.vedette';
 
 export const NO_FILES = 'there are no files yet: the first ones are written at the next full hour';
 
-export const historyDataFlag: Flag = {
-  value: 'DIR',
-  help: `a broker's data directory, or that of vedette up (default: ${UP_DATA} if it has a broker, or else the installed broker's)`,
+export const historyFlags: Flags = {
+  data: {
+    value: 'DIR',
+    repeats: true,
+    help: `a broker's data directory, a backup, or the directory of vedette up; repeat it for several brokers (default: ${UP_DATA} if it has a broker, or else the installed broker's)`,
+  },
+  partial: { help: 'go on although some shards are not in --data' },
 };
 
-/** Returns a data directory. If there are several brokers, uses the first one. Each has all shards, unless there are more brokers than replicas. */
-export function findBroker(disk: Disk, given: string | undefined): string {
+export interface LocalHistory {
+  /** The data directories of brokers of one cluster. */
+  readonly directories: readonly [string, ...string[]];
+  /** False if shards are left out, or if the cluster has accepted a loss. */
+  readonly isWhole: boolean;
+  /** The files of each shard, from one of the brokers that have it. */
+  list(): ListedShard[];
+}
+
+function brokersIn(disk: Disk, data: string): string[] {
   // A new broker has an identity, but no history yet.
   const isBroker = (path: string) => ['history', 'identity.json'].some((name) => disk.exists(`${path}/${name}`));
-  const brokerIn = (data: string) =>
-    isBroker(data)
-      ? data
-      : disk
-          .list(data)
-          .map((name) => `${data}/${name}`)
-          .find(isBroker);
-  const data = given ?? (brokerIn(UP_DATA) === undefined ? installedBroker()?.data : undefined) ?? UP_DATA;
-  const broker = brokerIn(data);
-  if (broker === undefined)
+  if (isBroker(data)) return [data];
+  const below = disk.list(data).map((name) => `${data}/${name}`);
+  return below.filter(isBroker);
+}
+
+function directoriesOf(disk: Disk, values: Values): LocalHistory['directories'] {
+  const usual = () => (brokersIn(disk, UP_DATA).length === 0 ? installedBroker()?.data : undefined) ?? UP_DATA;
+  const all = (values.isSet('data') ? values.each('data') : [usual()]).flatMap((data) => {
+    const brokers = brokersIn(disk, data);
+    if (brokers.length > 0) return brokers;
     throw invalidArgument('data', `--data ${data} is not the data directory of a broker, or of vedette up`);
-  if (broker !== data) hint(`reading ${broker}`);
-  return broker;
+  }) as [string, ...string[]];
+  const other = all.find((data) => readIdentity(disk, data)?.cluster !== readIdentity(disk, all[0])?.cluster);
+  if (other !== undefined) throw invalidArgument('data', `--data: ${all[0]} and ${other} belong to different clusters`);
+  return all;
+}
+
+/** The shards of which a directory has the whole history, apart from damaged files. */
+function wholeShards(disk: Disk, data: string, listed: readonly ListedShard[]): ShardId[] {
+  const identity = readIdentity(disk, data);
+  const { lists } = historyDirectories(data);
+  const isCopying = (shard: ShardId) => new FileListStore(disk, `${lists}/shard-${shard}`).read(() => {})?.isCopying;
+  // Without the note of a broker, only the files show which shards it has, unless each broker has all.
+  const hasAll = identity !== null && Object.keys(identity.memberList.members).length <= identity.founding.replicas;
+  const withFiles = listed.flatMap(({ shard, minute }) => (identity === null || minute.files.length > 0 ? shard : []));
+  const held = holdingsIn(data).shards ?? (hasAll ? allShards(identity) : withFiles);
+  return held.filter((shard) => !isCopying(shard));
+}
+
+const allShards = (identity: Identity | null): ShardId[] => [...Array(identity?.founding.shards ?? 0).keys()];
+
+/** Says what the history lacks. @throws VedetteError if a shard is in none of the directories, unless --partial is given. */
+export function findHistory(disk: Disk, values: Values): LocalHistory {
+  const directories = directoriesOf(disk, values);
+  const copies = directories.flatMap((data) => {
+    const listed = listFiles(disk, data);
+    const missingIn = ({ raw, minute }: ListedShard) => raw.missing.length + minute.missing.length;
+    const missing = new Map(listed.map((files) => [files.shard, missingIn(files)]));
+    return wholeShards(disk, data, listed).map((shard) => ({ shard, data, missing: missing.get(shard) ?? 0 }));
+  });
+  const sources = new Map<ShardId, string>();
+  for (const { shard, data } of copies.sort((a, b) => a.missing - b.missing)) cached(sources, shard, () => data);
+  const used = [...new Set(sources.values())];
+  if (directories.length > 1 && used.length > 0) hint(`reading ${used.join(', ')}`);
+
+  const lacks = allShards(readIdentity(disk, directories[0])).filter((shard) => !sources.has(shard));
+  if (lacks.length > 0 && !values.switch('partial'))
+    throw new VedetteError(
+      'DATA_LOSS',
+      `${shardsText(lacks)} ${lacks.length === 1 ? 'is' : 'are'} not in ${directories.join(', ')}, or not in full. Run "vedette backup DIR --partial" at other brokers, copy these backups here, and name each with a further --data. To go on without them, add --partial`,
+    );
+  if (lacks.length > 0) hint(`the rows of ${shardsText(lacks)} are left out`);
+  const losses = new Map(directories.flatMap((data) => Object.entries(holdingsIn(data).losses)));
+  for (const loss of losses.values()) hint(`the result is incomplete: ${lossText(loss)}`);
+  return {
+    directories,
+    isWhole: lacks.length + losses.size === 0,
+    list: () =>
+      used
+        .flatMap((data) => listFiles(disk, data).filter(({ shard }) => sources.get(shard) === data))
+        .sort((a, b) => a.shard - b.shard),
+  };
 }
 
 /** Returns a path for DuckDB's temporary files. They are removed when this process ends. */

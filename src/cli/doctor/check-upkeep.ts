@@ -2,10 +2,25 @@
 import { kindOf } from '../../core/alerts/receivers/all.ts';
 import { expiryText } from '../../actors/transports/certificates.ts';
 import { ageText } from '../../core/base/text/units.ts';
+import { CONFIRM_COMMAND, HOLD_TEXT } from '../../core/features/upkeep/recovery.ts';
 import type { AskBrokers } from '../common/ask-brokers.ts';
 import type { Finding } from './doctor.ts';
 
 const about = 'heartbeat';
+
+const NO_BACKUP: Finding = {
+  about: 'backup',
+  state: 'warning',
+  text: 'no backups are scheduled',
+  advice: 'On an installed server, this makes one every night: sudo vedette install backup --to DIR',
+};
+
+const HELD: Finding = {
+  about: 'messages',
+  state: 'bad',
+  text: HOLD_TEXT,
+  advice: `If this is no trial, run: ${CONFIRM_COMMAND}`,
+};
 
 /** Nothing inside vedette can tell of its own death. `vedette install server` gives this advice, too. */
 export async function checkHeartbeat(ask: AskBrokers): Promise<Finding> {
@@ -22,7 +37,7 @@ export async function checkHeartbeat(ask: AskBrokers): Promise<Finding> {
 
 /** The certificates that visitors get, and the nightly backups, as the cluster knows them. */
 export async function checkUpkeep(ask: AskBrokers): Promise<Finding[]> {
-  const { dashboards, backups } = await ask('GET /api/v1/upkeep');
+  const { dashboards, backups, holdsMessages } = await ask('GET /api/v1/upkeep');
   const ofCertificates = dashboards.flatMap(({ name: host, answers, certificate }): Finding[] => {
     if (!answers || certificate === undefined || (certificate.name.endsWith('.crt') && certificate.problem === ''))
       return [];
@@ -42,5 +57,5 @@ export async function checkUpkeep(ask: AskBrokers): Promise<Finding[]> {
       text: `the backup of ${broker} ${problem || fact}`,
     };
   });
-  return [...ofCertificates, ...ofBackups];
+  return [...ofCertificates, ...(backups.length > 0 ? ofBackups : [NO_BACKUP]), ...(holdsMessages ? [HELD] : [])];
 }

@@ -5,7 +5,13 @@ import { createNodeDisk } from '../../actors/base/stores/disk/node-disk.ts';
 import { isSystemdRunning } from '../../actors/transports/host/systemd.ts';
 import { describeFileError, invalidArgument, VedetteError } from '../../core/base/errors.ts';
 import { hideSecrets } from '../../core/base/net/secrets.ts';
-import { bucketAt, isBucket, KEEP_PASSPHRASE, secretsOf } from '../manage/backup/bucket/access.ts';
+import {
+  bucketAt,
+  isBucket,
+  KEEP_PASSPHRASE,
+  passphraseNeedsBucket,
+  secretsOf,
+} from '../manage/backup/bucket/access.ts';
 import { archiveOf, claim } from '../manage/backup/bucket/archive.ts';
 import { type Nightly, nightlyFlags, nightlyOf, REPORTED_FAILURE } from '../manage/backup/nightly.ts';
 import { checkOutside } from '../manage/backup/target.ts';
@@ -118,6 +124,9 @@ export async function installBackup(values: Values): Promise<number> {
     throw invalidArgument('to', 'vedette install backup needs --to DIR or --to s3://BUCKET/PREFIX');
   const nightly = nightlyOf(values);
   const { directory, keep, command, at } = nightly;
+  // The installed passphrase is left from a bucket, and goes with it.
+  if (!isBucket(directory) && (values.optional('passphrase-file') ?? PASSPHRASE_FILE) !== PASSPHRASE_FILE)
+    throw passphraseNeedsBucket();
   const files = filesOf(nightly);
   if (values.switch('print')) {
     process.stdout.write(files.map(({ path, text }) => `# ${path}\n${text}`).join('\n'));

@@ -138,11 +138,11 @@ export function planServer(given: Values, facts: ServerFacts): ServerPlan {
   const publicHost = isLoopback(hostOf(listen)) ? undefined : publicHosts[0];
   const browserHost = publicHost ?? (isAny(hostOf(listen)) ? address : hostOf(listen));
   const basePath = parseBasePath(flagOf('base-path') ?? '');
-  // A limit would delete history that an existing broker, or its data directory, has been told to keep.
+  // A limit would delete history that an existing broker, or its data directory, has been told to keep. A joining broker takes the cluster's.
   const isNew = broker === undefined && facts.kept?.broker === undefined && facts.identity === null;
   const ofNewAgent =
     agent === undefined && facts.kept?.agent === undefined ? { watch: 'all', 'run-checks': 'true' } : {};
-  const limit = isNew ? { 'retention-bytes': HISTORY_SHARE } : {};
+  const limit = isNew && others === undefined ? { 'retention-bytes': HISTORY_SHARE } : {};
   return {
     flags: {
       broker: { id, ...addresses, certs, ...cluster, ...limit, ...passed('broker') },

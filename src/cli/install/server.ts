@@ -68,7 +68,7 @@ export async function serverCommand(): Promise<Command> {
       shards: { value: 'N', help: `number of shards of a new cluster, a power of two (default ${SERVER_SHARDS})` },
       'retention-bytes': {
         value: 'SIZE',
-        help: `disk space for the history, such as 20G (default for a new server: ${HISTORY_SHARE} of the disk)`,
+        help: `disk space for the history, such as 20G (default for a new cluster: ${HISTORY_SHARE} of the disk)`,
       },
       'host-id': { value: 'ID', help: "this host's name in the dashboard (default: its hostname)" },
       'public-host': { value: 'NAME,…', help: 'further names of the dashboard, for its certificate' },

@@ -74,8 +74,9 @@ export async function openService(role: Role): Promise<Service> {
     const chosen = new Map<string, string>();
     for (const [name, { default: preset }] of Object.entries(flags)) {
       const value = values.optional(name);
-      // Such a flag overrides --watch, even with its default.
-      const overrides = WATCHED_BY_ALL.some(({ flag }) => flag === name) && values.isSet(name);
+      // Such a flag overrides --watch or the stored retention, even with its default.
+      const overrides =
+        (WATCHED_BY_ALL.some(({ flag }) => flag === name) || name.startsWith('retention')) && values.isSet(name);
       if (value !== undefined && (value !== preset || overrides))
         chosen.set(name, isPath(name, value) ? resolve(value) : value);
     }

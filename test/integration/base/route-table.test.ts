@@ -126,6 +126,7 @@ async function manageCluster({ call }: Client): Promise<void> {
   const ofBroker = { params: { id: 'broker-1' } };
   await broker.call('PUT /api/v1/upkeep/backups/{id}', { ...ofBroker, body: { event: 'ended', directory: '/srv' } });
   await call('GET /api/v1/upkeep');
+  await call('DELETE /api/v1/upkeep/message-hold');
   const services = [{ host: 'web-1', name: 'redis', port: 6379 }];
   await call('POST /api/v1/services/dismissals', { body: { services, dismissed: false } });
   await broker.call('DELETE /api/v1/upkeep/backups/{id}', ofBroker);

@@ -1,19 +1,22 @@
 // level: slow
-// watchdog: 150s
+// watchdog: 240s
 // Running brokers are saved, and restored at another address.
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { once } from 'node:events';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freePortBase } from '../../../scenarios/engine/live/ports.ts';
 import type { Json } from '../../../src/actors/base/api/table/json.ts';
 import { crc32c } from '../../../src/core/base/crc32c.ts';
+import { DAY_MS } from '../../../src/core/base/text/units.ts';
 import { failJob } from '../../support/failed-job.ts';
 import { tempDirectory } from '../../support/temp.ts';
 import { until } from '../../support/until.ts';
-import { startVedette } from '../../support/vedette-process.ts';
+import { startVedette, type VedetteProcess } from '../../support/vedette-process.ts';
 
 const directory = tempDirectory('backup');
 const at = (name: string) => join(directory, name);
@@ -82,9 +85,12 @@ test('running brokers are saved, and one new broker has the shards of all of the
 
   for (const id of ['b1', 'b2']) {
     const { code, output } = await run('backup', at(`saved-${id}`), '--data', at(id));
-    assert.is(code, 0, output);
+    assert.is(code, 1, output);
     assert.match(output, new RegExp(`saved ${id} .*\\nThis backup lacks all or part of shard-`));
+    assert.match(output, 'Add --partial to each backup of such a set');
   }
+  const partial = await run('backup', at('partial'), '--data', at('b1'), '--partial');
+  assert.is(partial.code, 0, partial.output);
   const nightly = ['backup', '--to', at('nightly'), '--keep', '2', '--data', at('b1')];
   const [oldest, older] = ['2020-01-01T030000Z-b1', '2020-01-02T030000Z-b1'];
   const ofOther = '2019-01-01T030000Z-b2';
@@ -107,11 +113,12 @@ test('running brokers are saved, and one new broker has the shards of all of the
   const restore = await run('restore', at('saved-b1'), at('saved-b2'), ...restored, '--grpc', `127.0.0.1:${third}`);
   assert.is(restore.code, 0, restore.output);
   assert.not.match(restore.output, 'lacks');
-  assert.match(restore.output, 'The broker had --retention 30d');
+  assert.match(restore.output, 'It keeps --retention 30d');
   for (const path of kept) assert.ok(existsSync(join(at('restored'), path)), path);
   const after = startVedette('broker', ...flagsOf('b1', third), ...restored);
   await until('the restored broker is ready', () => after.output().includes('ready'), 60_000);
-  assert.match(after.output(), '--retention was 30d, and is 7d now');
+  const { retention } = (await (await ask(third + 1, '/api/v1/cluster/status')).json()) as Json<'ClusterStatus'>;
+  assert.is(retention?.samplesMs, 30 * DAY_MS);
   assert.is((await ask(third + 1, '/api/v1/alerts/rules/kept')).status, 200);
   assert.is((await ask(third + 1, '/api/v1/dashboards/kept')).status, 200);
   assert.match(await (await ask(third + 1, '/api/v1/annotations')).text(), '"text":"kept"');
@@ -119,8 +126,131 @@ test('running brokers are saved, and one new broker has the shards of all of the
   for (const host of HOSTS) {
     const answer = await (await ask(third + 1, `/api/v1/hosts/${host}/metrics`)).text();
     assert.match(answer, '"values":[1]', host);
+    assert.match(answer, '"complete":true', host);
   }
   after.child.kill('SIGKILL');
+});
+
+const getJson = async <Answer>(port: number, path: string) => (await (await ask(port + 1, path)).json()) as Answer;
+
+async function startBroker(id: string, port: number, ...flags: string[]) {
+  const broker = startVedette('broker', ...flagsOf(id, port), ...flags);
+  await until(`${id} is ready`, () => broker.output().includes('ready'), 60_000);
+  return broker;
+}
+
+async function kill({ child, closed }: VedetteProcess): Promise<void> {
+  child.kill('SIGKILL');
+  await closed;
+}
+
+/** For each kind of query, whether it claims to have all rows of the last hour. */
+async function claimsAt(port: number): Promise<boolean[]> {
+  const isComplete = async (path: string) => (await getJson<{ complete: boolean }>(port, `/api/v1/${path}`)).complete;
+  const hasNoWarning = async (path: string) =>
+    !('warnings' in (await getJson<object>(port, `/prometheus/api/v1/${path}`)));
+  const ofHosts = await Promise.all(HOSTS.map((host) => isComplete(`hosts/${host}/metrics?start=-1h`)));
+  return [
+    ofHosts.every((complete) => complete !== false),
+    await isComplete('topk?metric=queue.length&start=-1h'),
+    await hasNoWarning('query?query=count(last_over_time(queue_length[1h]))'),
+    await hasNoWarning('series?match[]=queue_length'),
+    await hasNoWarning('labels'),
+  ];
+}
+
+test('sql and export fail without some shards, and work on the backups of both brokers', async () => {
+  for (const command of [
+    ['sql', 'select count(*) from samples'],
+    ['export', at('exported')],
+  ]) {
+    const refused = await run(...command, '--data', at('b1'));
+    assert.is(refused.code, 1, refused.output);
+    assert.match(refused.output, /shard-.* not in .*a further --data/);
+    const whole = await run(...command, '--data', at('b1'), '--data', at('saved-b2'));
+    assert.is(whole.code, 0, whole.output);
+  }
+  const partial = await run('export', at('exported'), '--data', at('b1'), '--partial', '--json');
+  assert.match(partial.output, /are left out[^]*"complete":false/);
+});
+
+test('a restore that lacks a shard fails, and an accepted loss stays in the answers of all later brokers', async () => {
+  const base = await freePortBase(4);
+  const port = base + 1;
+  const other = base + 3;
+  const restore = (from: string, to: string, ...flags: string[]) =>
+    run('restore', at(from), '--data', at(to), '--grpc', `127.0.0.1:${port}`, ...flags);
+  const refused = await restore('partial', 'lossy');
+  assert.is(refused.code, 1, refused.output);
+  assert.match(refused.output, /no backup has all of shard-.*Name the backups of more brokers.*--accept-loss/);
+  assert.equal(readdirSync(at('lossy')), []);
+
+  assert.match((await restore('partial', 'lossy', '--accept-loss')).output, /samples of shard-.* may be lost/);
+  const first = await startBroker('b1', port, '--data', at('lossy'));
+  const NONE = [false, false, false, false, false];
+  assert.equal(await claimsAt(port), NONE);
+  const later = await getJson<Json<'TopK'>>(port, `/api/v1/topk?metric=queue.length&start=${new Date().toISOString()}`);
+  assert.ok(later.complete, 'nothing is lost of the time after the restore');
+  assert.is((await ask(port + 1, '/api/v1/cluster/snapshot', 'POST', { group: 'control' })).status, 200);
+  assert.match((await run('backup', at('saved-lossy'), '--data', at('lossy'))).output, /accepted: samples of shard-/);
+  await kill(first);
+  assert.match((await run('sql', 'select 1', '--data', at('saved-lossy'))).output, 'the result is incomplete');
+
+  assert.is((await restore('saved-lossy', 'again')).code, 0);
+  const second = await startBroker('b1', port, '--data', at('again'));
+  const joined = await startBroker('b9', other, '--join', `127.0.0.1:${port}`);
+  assert.equal([await claimsAt(port), await claimsAt(other)], [NONE, NONE]);
+  const keptAt = async () => (await getJson<Json<'ClusterStatus'>>(other, '/api/v1/cluster/status')).retention;
+  await until(
+    'the new broker has the retention of its cluster',
+    async () => (await keptAt())?.samplesMs === 30 * DAY_MS,
+  );
+  await Promise.all([second, joined].map(kill));
+});
+
+test('a restored cluster sends nothing until an agent of the backup reports, or an admin confirms', async () => {
+  const port = (await freePortBase(2)) + 1;
+  let heartbeats = 0;
+  const receiver = createServer((_, response) => response.end(String(++heartbeats))).listen(0, '127.0.0.1');
+  await once(receiver, 'listening');
+  const url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`;
+  async function reportAs(host: string) {
+    const sinceMs = Date.now();
+    const flags = ['--host-id', host, '--watch', 'basic', '--data', at(`agent-${host}`)];
+    const agent = startVedette('agent', '--brokers', `127.0.0.1:${port}`, ...flags);
+    const rows = `/api/v1/hosts/${host}/metrics?metrics=system.uptime&start=${new Date(sinceMs).toISOString()}`;
+    // The broker looks for agents every two seconds.
+    await until(
+      `${host} reports`,
+      async () => /"values":\[([^,\]]+,){3}/.test(await (await ask(port + 1, rows)).text()),
+      30_000,
+    );
+    return agent;
+  }
+  const isHeld = async () => (await getJson<Json<'Upkeep'>>(port, '/api/v1/upkeep')).holdsMessages;
+
+  const real = await startBroker('b5', port, '--peers', `b5=127.0.0.1:${port}`, '--shards', '1');
+  await ask(port + 1, '/api/v1/alerts/receivers/beat', 'PUT', { kind: 'heartbeat', url });
+  await kill(await reportAs('old'));
+  assert.is((await run('backup', at('saved-b5'), '--data', at('b5'))).code, 0);
+  await kill(real);
+
+  for (const release of [
+    () => reportAs('old').then(kill),
+    () => ask(port + 1, '/api/v1/upkeep/message-hold', 'DELETE'),
+  ]) {
+    const data = tempDirectory('trial');
+    assert.match((await run('restore', at('saved-b5'), '--data', data)).output, 'It sends no messages until');
+    heartbeats = 0;
+    const trial = await startBroker('b5', port, '--data', data);
+    await kill(await reportAs('new'));
+    assert.equal([await isHeld(), heartbeats], [true, 0]);
+    await release();
+    await until('a heartbeat arrives', () => heartbeats > 0, 30_000);
+    assert.not(await isHeld());
+    await kill(trial);
+  }
+  receiver.close();
 });
 
 test('a backup fails if the data is old, or a history file is damaged', async () => {
@@ -175,6 +305,10 @@ test('a backup names the directory that is wrong', async () => {
     [['backup', at('new'), '--data', at('nowhere')], `--data: ${at('nowhere')} does not exist`],
     [['backup', at('b1/new'), '--data', at('b1')], `${at('b1/new')} is inside the data directory`],
     [['backup', at('saved-b1'), '--data', at('b1')], `${at('saved-b1')} is not empty`],
+    [
+      ['backup', at('new'), '--data', at('b1'), '--passphrase-file', at('phrase')],
+      'is not encrypted, so none was made',
+    ],
     [['restore', at('saved-b2'), '--data', at('b1')], `${at('b1')} is not empty`],
   ] as const;
   for (const [args, message] of refusals) {

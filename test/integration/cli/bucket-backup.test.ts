@@ -62,7 +62,7 @@ writeFileSync(at('passphrase'), 'correct horse\n');
 const SECRETS = ['--credentials-file', at('credentials'), '--passphrase-file', at('passphrase')];
 
 const backUp = (id: string) =>
-  startVedette('backup', '--to', PLACE, ...SECRETS, '--data', at(id), '--keep', '1', '--json');
+  startVedette('backup', '--to', PLACE, ...SECRETS, '--data', at(id), '--keep', '1', '--partial', '--json');
 const restore = (...args: string[]) => startVedette('restore', PLACE, ...SECRETS, ...args);
 const peersAt = (port: number) => IDS.map((id, number) => `${id}=127.0.0.1:${port + 2 * number}`).join();
 

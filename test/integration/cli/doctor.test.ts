@@ -26,6 +26,7 @@ test('doctor names addresses at which no broker answers, and directories that do
   const healthy = await doctor(grpc, 'b1');
   assert.is(healthy.code, 0, healthy.output);
   assert.match(healthy.output, `b1 answers at ${grpc} and ${http}`);
+  assert.match(healthy.output, 'no backups are scheduled');
   const wrong = await doctor(`${grpc},${closed}`, 'b2');
   assert.is(wrong.code, 1, wrong.output);
   assert.match(wrong.output, `a broker does not answer at ${closed}`);

@@ -2,7 +2,7 @@
 // watchdog: 150s
 // `vedette cluster recover` after two of three brokers and their disks are lost permanently.
 import { once } from 'node:events';
-import { rmSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { strict as assert } from 'node:assert';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
@@ -60,7 +60,7 @@ test('after two of three brokers are lost, the third continues with all rows, an
   const timesAt = async (id: string): Promise<readonly number[]> => {
     const request = { hostId: 'h', startTime: { seconds: 1 }, metrics: ['system.uptime'] };
     const { frame, complete } = await clients.get(grpc(id)).getMetrics(request, { deadlineMs: 3_000 });
-    assert.ok(complete);
+    assert.equal(complete, existsSync(join(data, 'broker-2')), 'the lost brokers may have had later rows');
     return frame?.timestampsMs ?? [];
   };
   const status = async (id: string) =>

@@ -52,7 +52,7 @@ async function planOf(cluster: World, disk: Disk, self = ONE): Promise<RecoveryP
 async function recover(cluster: World, disk: Disk): Promise<ClusterId> {
   const recovery = open(cluster, disk);
   let newId: ClusterId | null = null;
-  recovery.carryOut(recovery.makePlan(), (error, clusterId) => {
+  recovery.carryOut(recovery.makePlan(), { losses: {} }, (error, clusterId) => {
     assert.is(error, null);
     newId = clusterId;
   });
@@ -191,7 +191,7 @@ async function killedAfter(cluster: World, disk: MemoryDisk, writes: number): Pr
   let isOver = false;
   try {
     const recovery = open(cluster, dying(disk, dies));
-    recovery.carryOut(recovery.makePlan(), () => (isOver = true));
+    recovery.carryOut(recovery.makePlan(), { losses: {} }, () => (isOver = true));
     await cluster.until('it ends', () => isDead || isOver);
     isOver &&= !isDead;
   } catch (error) {

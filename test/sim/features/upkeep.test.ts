@@ -5,6 +5,8 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
 import { reportPresence } from '../../../src/actors/dashboard/presence.ts';
+import { lossKind, messageHoldKind } from '../../../src/core/features/upkeep/recovery.ts';
+import { promqlAnswer } from '../../support/exporters.ts';
 import { answerOf } from '../../support/scenes.ts';
 
 const test = suite('upkeep');
@@ -67,6 +69,42 @@ test('the death of the last dashboard is told after two minutes, and a restart o
   again.stop();
   await ask(upkeep().forgetDashboards());
   assert.equal(await news(3 * MINUTE), []);
+});
+
+test('a restored cluster tells of no lost quorum while it holds its messages, and does afterwards', async () => {
+  const { world, first, news, ask, upkeep } = await watched(3);
+  const others = world.ids.filter((id) => id !== first);
+  const hold = { kind: messageHoldKind.name, name: 'restored', body: JSON.stringify({ savedMs: 0 }) };
+  await ask(world.broker(first).documents.change({ documentChanged: hold }));
+  await news(5_000);
+  for (const id of world.ids) world.crash(id);
+  world.start(first);
+  assert.equal(await news(3 * MINUTE), []);
+  for (const id of others) world.start(id);
+  assert.equal(await news(5 * MINUTE), []);
+  assert.ok(await ask(upkeep().releaseMessages()));
+  await news(MINUTE);
+  for (const id of others) world.crash(id);
+  assert.equal(await news(2 * MINUTE), ['firing: The cluster has no quorum']);
+});
+
+test('a recording rule goes on over the short loss of a recovery, but not over a lost shard', async () => {
+  const { world, first, ask } = await watched();
+  const broker = world.broker(first);
+  const isRecorded = async () => (await promqlAnswer(world, 'count_over_time(hourly[2m])')).data.result.length > 0;
+  async function lose(fromMs: number): Promise<void> {
+    const body = JSON.stringify({ shards: [0], fromMs, toMs: Math.round(world.clock.now()) });
+    await ask(broker.documents.change({ documentChanged: { kind: lossKind.name, name: `${fromMs}`, body } }));
+    await world.advance(5 * MINUTE);
+  }
+  const promql = 'count(last_over_time(vedette_build_info[1h])) or vector(0)';
+  const rule = { method: 'PUT', body: { promql } } as const;
+  await ask(world.fetchJson(`http-${first}:1`, '/api/v1/recording-rules/hourly', rule));
+  await lose(world.clock.now() - 10_000);
+  assert.match(String((await promqlAnswer(world, promql)).warnings), 'are not available');
+  assert.ok(await isRecorded());
+  await lose(0);
+  assert.not(await isRecorded());
 });
 
 test('a backup that fails or stays away is told, until one succeeds', async () => {

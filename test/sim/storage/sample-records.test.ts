@@ -146,7 +146,7 @@ test('samples survive a killed leader, an installed snapshot, a move and a resto
   const ports = { disk, directory: '/data', self: FOUR, clock, random: createRandom(1), crc32c, warn() {} };
   const recovery = openRecovery({ ...ports, newClusterId: () => 'restored' as ClusterId });
   let isRestored = false;
-  recovery.carryOut(recovery.makePlan(), () => recovery.close(() => (isRestored = true)));
+  recovery.carryOut(recovery.makePlan(), { losses: {} }, () => recovery.close(() => (isRestored = true)));
   await cluster.until('it is restored', () => isRestored);
   cluster.start(FOUR, { disk, holdsFormats: true });
   await cluster.until('it serves alone', isReady(cluster, FOUR));

@@ -120,7 +120,12 @@ async function firedIn(samples: Samples, { hasTooManySeries = false, points = 13
       outcomes: () => new Map(),
       verdicts: () => new Map(),
       checks: () => new Map(),
-      upkeep: { dashboards: () => new Map(), backups: () => new Map(), lastOutage: () => undefined },
+      upkeep: {
+        dashboards: () => new Map(),
+        backups: () => new Map(),
+        lastOutage: () => undefined,
+        holdsMessages: () => false,
+      },
       runs: () => [],
       rules: () => builtInRules,
       alerts: createAlertLog,

@@ -168,6 +168,24 @@ test('a large history is read back in turns, and what the store has rewritten at
   }
 });
 
+test('every piece is read back within 30 days, however large the history is', async () => {
+  const { readBackBytes } = limits.upkeep.bucket;
+  const words = Array.from({ length: 40 }, (_, at) => `${at + 10}`);
+  const read = new Set<string>();
+  const before = (request: string) => request.startsWith('get pieces/') && read.add(request.slice(4));
+  Object.assign(limits.upkeep.bucket, { readBackBytes: 1 });
+  try {
+    for (let count = 0; count < 2; count++) await backUp(words.join(' '));
+    for (let day = 0; day < 30; day++) {
+      clock.advance(DAY_MS);
+      await backUp(words.join(' '), { before });
+    }
+    assert.equal([...read].sort(), words.map(keyOf).sort());
+  } finally {
+    Object.assign(limits.upkeep.bucket, { readBackBytes });
+  }
+});
+
 test('a backup that dies at any request leaves a whole one, and the next one cleans up', async () => {
   for (let allowed = 0, hasDied = true; hasDied; allowed++) {
     objects.clear();

@@ -241,6 +241,7 @@ const identityWith = (members: Readonly<Record<string, string>>) =>
 test('only a new server gets a limit on its history', () => {
   const limitOf = (...given: Parameters<typeof server>) => server(...given).flags.broker['retention-bytes'];
   assert.equal([limitOf({}), limitOf({ 'retention-bytes': '20G' })], ['50%', '20G']);
+  assert.is(limitOf({ join: '10.0.0.2:7411' }), undefined, "it takes the cluster's");
   assert.is(limitOf({}, { installed: { broker: flagsOf({ certs: '/etc/vedette/certs' }) } }), undefined);
   assert.is(limitOf({}, { identity: identityWith({ mon: '10.0.0.1:7411' }) }), undefined);
 });

@@ -25,6 +25,7 @@ async function restore(release: string, id: string, added: readonly SavedFile[] 
     self: parseBrokerId(id),
     members: { b1: '127.0.0.1:1', b2: '127.0.0.1:2' },
     target: tempDirectory('restored'),
+    acceptsLoss: false,
     copyFiles,
   });
 }
@@ -34,7 +35,7 @@ for (const release of ['0.1.0', '0.4.0'])
     const first = await restore(release, 'b1');
     const second = await restore(release, 'b2');
     assert.is(first.cluster, second.cluster);
-    assert.equal([...first.incomplete, ...second.incomplete], []);
+    assert.equal([first.losses, second.losses], [{}, {}]);
   });
 
 test('a history that is ahead of its log is refused, because it would skip new samples', async () => {

@@ -166,10 +166,11 @@ export function createClusterView({
   };
 }
 
-const shownRetention = ({ rawMs, minuteMs, bytesMax }: Retention, usage: Usage): Json<'Retention'> => ({
+const shownRetention = ({ rawMs, minuteMs, bytesMax, diskPercent }: Retention, usage: Usage): Json<'Retention'> => ({
   samplesMs: rawMs,
   minutesMs: minuteMs,
   bytesMax: Number.isFinite(bytesMax) ? bytesMax : 0,
+  ...(diskPercent ? { diskPercent } : {}),
   ...(usage.bytes > 0 ? { bytesUsed: usage.bytes } : {}),
   ...(usage.removedBeforeMs > 0 ? { removedBeforeMs: usage.removedBeforeMs } : {}),
 });

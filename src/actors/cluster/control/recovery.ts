@@ -10,9 +10,10 @@
 //      id. Writing a group twice has the same result as writing it once.
 //   2. The cluster has a new id before a broker of it runs. If the lost brokers come back, both sides refuse each other, so their data is
 //      never mixed. Cursors of the old cluster are refused, too.
-//   3. Every shard has a replica afterwards. A shard without any data on this broker starts empty. A person has to accept that risk.
+//   3. Every shard has a replica afterwards. A shard without any data on this broker starts empty. A person has to accept that risk, and the control group records it.
 import { describeError, failedPrecondition, VedetteError } from '../../../core/base/errors.ts';
 import { encodeControlEntry } from '../../../core/features/control/control-state.ts';
+import { type Loss, lossKind, type MessageHold, messageHoldKind } from '../../../core/features/upkeep/recovery.ts';
 import { type BrokerId, type ClusterId, type GroupId, type Millis, shardGroup } from '../../../core/base/ids.ts';
 import type { vedette } from '../../../core/data/proto/proto.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
@@ -55,12 +56,19 @@ export interface RecoveryPlan {
   readonly isSoleMember: boolean;
 }
 
+/** What the new cluster must remember of its start. */
+export interface Remains {
+  /** By the names of their documents. */
+  readonly losses: Readonly<Record<string, Loss>>;
+  readonly hold?: MessageHold;
+}
+
 export interface Recovery {
   readonly log: BrokerLog;
   /** @throws VedetteError FAILED_PRECONDITION or DATA_LOSS if this directory cannot be recovered. */
   makePlan(): RecoveryPlan;
   /** @param plan from `makePlan`. @param done called once: with an error, or with the new cluster id when everything is durable. */
-  carryOut(plan: RecoveryPlan, done: (error: VedetteError | null, cluster: ClusterId) => void): void;
+  carryOut(plan: RecoveryPlan, remains: Remains, done: (error: VedetteError | null, cluster: ClusterId) => void): void;
   /** Releases the directory. */
   close(done: () => void): void;
 }
@@ -87,9 +95,9 @@ export function openRecovery(ports: RecoveryPorts): Recovery {
       snapshots.close();
       return plan;
     },
-    carryOut(plan, done) {
+    carryOut(plan, remains, done) {
       onFailure = (error) => done(error, plan.cluster);
-      write(ports, plan, { identity, log }, done);
+      write(ports, { ...plan, ...remains }, { identity, log }, done);
     },
     close: (done) => log.close(done),
   };
@@ -152,17 +160,24 @@ export function recoveryEntries(
   { members, shards, replicas }: Founding,
   recovered: vedette.v1.IClusterRecovered & { readonly clusterId: ClusterId },
   stampMs: Millis,
+  { losses, hold }: Remains,
 ): Uint8Array[] {
   const brokerIds = Object.keys(members).sort();
   const grpcAddresses = brokerIds.map((id) => members[id] ?? '');
   const founded = { clusterId: recovered.clusterId, shards, replicas, brokerIds, grpcAddresses };
+  const documents = [
+    ...Object.entries(losses).map(([name, loss]) => ({ kind: lossKind.name, name, body: JSON.stringify(loss) })),
+    ...(hold ? [{ kind: messageHoldKind.name, name: recovered.clusterId, body: JSON.stringify(hold) }] : []),
+  ];
+  // The documents come first, so a state with the new id has them.
   // The `founded` entry is usually in the log already, and is then ignored. If it was lost, the group would create another cluster id.
-  return [encodeControlEntry({ stampMs, founded }), encodeControlEntry({ stampMs, recovered })];
+  const changes = [...documents.map((documentChanged) => ({ documentChanged })), { founded }, { recovered }];
+  return changes.map((change) => encodeControlEntry({ stampMs, ...change }));
 }
 
 function write(
   { self, clock, newClusterId }: RecoveryPorts,
-  { groups }: RecoveryPlan,
+  { groups, losses }: RecoveryPlan & Remains,
   { identity, log }: Pick<Stores, 'identity' | 'log'>,
   done: (error: VedetteError | null, cluster: ClusterId) => void,
 ): void {
@@ -171,7 +186,7 @@ function write(
   const address = memberList.members[self] ?? '';
   if (recovering === '') identity.beginRecovery(newCluster);
   const recovered = { clusterId: newCluster, brokerId: self, grpcAddress: address };
-  const controlEntries = recoveryEntries(identity.identity.founding, recovered, clock.now());
+  const controlEntries = recoveryEntries(identity.identity.founding, recovered, clock.now(), { losses });
   // The control group is always written: even if this broker is its only voter, it may still list the others.
   const changing = groups.filter(({ group, isAlone }) => group === 'control' || !isAlone);
   for (const { group, mustDiscardLog } of changing) if (mustDiscardLog) log.write({ group, forget: true }, () => {});

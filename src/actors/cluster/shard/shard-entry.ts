@@ -95,6 +95,10 @@ export class EntryDraft {
   }
 }
 
+/** The time at which the leader proposed an entry. */
+export const stampOfEntry = (payload: Uint8Array): number =>
+  vedette.v1.ShardEntry.decode(decodeHead(payload, 1).head).stampMs;
+
 /**
  * Decodes an entry and notes its schemas in the table.
  * @throws Error if the entry is damaged, or has another format.

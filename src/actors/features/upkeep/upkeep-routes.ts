@@ -30,6 +30,8 @@ export function upkeepRoutes(upkeep: Upkeep, clock: Clock): Route[] {
           problem: problems.get(broker) ?? '',
         })),
         lastOutage: upkeep.lastOutage() ?? null,
+        holdsMessages: upkeep.holdsMessages(),
+        losses: upkeep.losses().map((loss) => ({ ...loss, shards: [...loss.shards] })),
         ...completeness,
       };
     }),
@@ -42,6 +44,9 @@ export function upkeepRoutes(upkeep: Upkeep, clock: Clock): Route[] {
       await upkeep.forgetDashboards();
       return {};
     }),
+    route('DELETE /api/v1/upkeep/message-hold', async () =>
+      changed({}, (await upkeep.releaseMessages()) ? 'began to send messages after a restore' : null),
+    ),
     route('PUT /api/v1/upkeep/backups/{id}', async ({ params: { id }, body }) => {
       const { event, directory, problem = '', lacks = [] } = body;
       await upkeep.reportBackup(id, { event, directory, problem: cut(problem), lacks });

@@ -1,4 +1,4 @@
-// Keeps the reports of dashboards and backups, and finds out whether all brokers were down.
+// Keeps the reports of dashboards and backups, and finds out whether all brokers were down. It also knows what a restore has left.
 
 import type { ControlState } from '../../../core/features/control/control-state.ts';
 import { notFound } from '../../../core/base/errors.ts';
@@ -15,12 +15,15 @@ import {
   type ScheduledBackup,
   scheduledBackupKind,
 } from '../../../core/features/upkeep/reports.ts';
+import type { Loss } from '../../../core/features/upkeep/recovery.ts';
 import {
   type Completeness,
   type DocumentPorts,
   type DocumentStore,
   openStore,
 } from '../../cluster/control/document-store.ts';
+import { type HoldingsPorts, keepHoldings } from './holdings.ts';
+import { holdMessages, type MessageHoldPorts } from './message-hold.ts';
 import { type OutagePorts, watchOutages } from './outage-watch.ts';
 
 export interface UpkeepState {
@@ -28,6 +31,8 @@ export interface UpkeepState {
   /** Those of the brokers that are members. */
   backups(): ReadonlyMap<string, ScheduledBackup>;
   lastOutage(): Outage | undefined;
+  /** True while a restored cluster may be a trial (message-hold.ts). */
+  holdsMessages(): boolean;
 }
 
 /** Promises reject only with a VedetteError. */
@@ -38,13 +43,18 @@ export interface Upkeep extends UpkeepState {
   forgetDashboards(): Promise<void>;
   reportBackup(broker: string, report: BackupReport): Promise<void>;
   forgetBackup(broker: string): Promise<void>;
+  losses(): readonly Loss[];
+  /** Resolves to false if messages were not held. */
+  releaseMessages(): Promise<boolean>;
   stop(): void;
 }
 
 export interface UpkeepPorts
   extends DocumentPorts,
+    HoldingsPorts,
+    MessageHoldPorts,
     Pick<OutagePorts, 'self' | 'isLeading' | 'hasLeader' | 'hostSleeps'> {
-  readonly state: Pick<ControlState, 'documents' | 'features' | 'brokers' | 'events'>;
+  readonly state: Pick<ControlState, 'documents' | 'features' | 'brokers' | 'events' | 'cluster'>;
   /** The last time at which this broker is known to have run, before this process. */
   readonly ranUntilMs: Millis | undefined;
 }
@@ -68,7 +78,12 @@ export function createUpkeep(ports: UpkeepPorts): Upkeep {
     lastOutage,
     record: (outage) => outages.write(LAST, outage),
   });
+  const holdings = keepHoldings(ports);
+  const hold = holdMessages(ports);
   return {
+    losses: holdings.losses,
+    holdsMessages: hold.isHeld,
+    releaseMessages: hold.release,
     dashboards: dashboards.all,
     backups: () => new Map([...backups.all()].filter(([broker]) => isMember(broker))),
     lastOutage,
@@ -91,6 +106,8 @@ export function createUpkeep(ports: UpkeepPorts): Upkeep {
       await caughtUp();
       await removeIfThere(backups, broker);
     },
-    stop: watch.stop,
+    stop() {
+      for (const part of [watch, holdings, hold]) part.stop();
+    },
   };
 }

@@ -17,6 +17,7 @@ import { type Evaluation, evaluate, type QueryValue, type SelectedSeries } from 
 import { createQueryParser } from '../../../core/data/promql/parsed-queries.ts';
 import { sortedByLabels } from '../../../core/data/promql/samples.ts';
 import { type Selection, spanOf } from '../../../core/data/promql/select.ts';
+import type { Loss } from '../../../core/features/upkeep/recovery.ts';
 import { estimatesIn, isMissingData, type Warning } from '../../../core/data/promql/warnings.ts';
 import { durationText } from '../../../core/base/text/units.ts';
 import type { Work } from '../../../core/base/work.ts';
@@ -125,7 +126,13 @@ export interface PromqlPorts extends StepCachePorts {
   readonly reader: Reader;
   readonly warn: (message: string) => void;
   readonly alerts: () => Pick<AlertLog, 'active' | 'past'>;
+  readonly losses?: () => readonly Loss[];
 }
+
+/** Rules go on over a short loss, as they do over an outage. Otherwise one with a window of a month would rest for a month. */
+const isAboutShortLoss = ({ message }: Warning, losses: readonly Loss[] = []): boolean =>
+  losses.some(({ fromMs, toMs }) => fromMs > 0 && message === missingRows(toMs)) &&
+  !losses.some(({ fromMs, toMs }) => fromMs === 0 && message === missingRows(toMs));
 
 export function createPromql(ports: PromqlPorts): Promql {
   const { clock } = ports;
@@ -185,7 +192,7 @@ export function createPromql(ports: PromqlPorts): Promql {
         select({ ...next.value, mayReuse }, signal, warnings),
         isRule ? [] : derivedHint(next.value, (derived) => select(derived, signal, warnings)),
       ]);
-      warnings.push(...found.warnings, ...hints);
+      warnings.push(...found.warnings.filter((one) => !isRule || !isAboutShortLoss(one, ports.losses?.())), ...hints);
       series = found.value;
       if (maySelectAlerts(next.value))
         series = series.concat(

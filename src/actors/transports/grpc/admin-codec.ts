@@ -155,6 +155,7 @@ export function statusFromProto(status: vedette.v1.ClusterStatus): ClusterStatus
             samplesMs: status.retention.samplesMs ?? 0,
             minutesMs: status.retention.minutesMs ?? 0,
             bytesMax: status.retention.bytesMax ?? 0,
+            ...(status.retention.diskPercent ? { diskPercent: status.retention.diskPercent } : {}),
             ...(status.retention.bytesUsed ? { bytesUsed: status.retention.bytesUsed } : {}),
             ...(status.retention.removedBeforeMs ? { removedBeforeMs: status.retention.removedBeforeMs } : {}),
           },

@@ -48,10 +48,11 @@ interface WatchPorts {
 
 export interface MainThreadWatch {
   readonly ports: Pick<BrokerPorts, 'sendMessage' | 'alarmTwin'>;
-  start(broker: Pick<Broker, 'documents' | 'alerts'>): void;
+  start(broker: Pick<Broker, 'documents' | 'alerts' | 'upkeep'>): void;
 }
 
 const EVERY_MS = 2_500;
+const NONE: readonly Document[] = [];
 
 function startThread(twinPort: MessagePort, warn: WatchPorts['warn']): Worker {
   const thread = new Worker(threadProgram('alarm-thread', import.meta.url), {
@@ -75,7 +76,7 @@ export function watchMainThread({ self, identity, log, clock, warn }: WatchPorts
   const others = (): string[] =>
     Object.entries(identity.identity.memberList.members).flatMap(([id, at]) => (id === self ? [] : at));
 
-  function start({ documents, alerts }: Pick<Broker, 'documents' | 'alerts'>): void {
+  function start({ documents, alerts, upkeep: { holdsMessages } }: Parameters<MainThreadWatch['start']>[0]): void {
     // The alerts warn of a receiver that cannot be read.
     const receivers = openStore(receiverKind, { ...documents, warn: () => {} });
     /** A broker without receivers needs none. */
@@ -93,7 +94,8 @@ export function watchMainThread({ self, identity, log, clock, warn }: WatchPorts
     });
 
     function showLife(): void {
-      const lists = [receiverKind, silenceKind, routeTreeKind].map(({ name }) => documents.state.documents.all(name));
+      const listOf = ({ name }: { name: string }) => (holdsMessages() ? NONE : documents.state.documents.all(name));
+      const lists = [receiverKind, silenceKind, routeTreeKind].map(listOf);
       if (thread === undefined && lists[0]?.length === 0) return;
       const prepared = preparation.current();
       // This also keeps them at hand for the alarms of the main thread, which cannot query during an outage.

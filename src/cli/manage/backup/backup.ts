@@ -7,22 +7,32 @@ import { describeError, invalidArgument } from '../../../core/base/errors.ts';
 import type { GroupId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { sizeText } from '../../../core/base/text/units.ts';
+import { lossText } from '../../../core/features/upkeep/recovery.ts';
 import { createRealClock } from '../../../streams/time/real-clock.ts';
 import type { Command, Values } from '../../common/flags.ts';
 import { hint } from '../../common/process/process.ts';
 import { openProgress } from '../../common/print/progress.ts';
 import { brokerDataOf, installedBroker } from '../../install/installed.ts';
-import { bucketAt, isBucket, KEEP_PASSPHRASE, secretsOf } from './bucket/access.ts';
+import { holdingsIn } from '../../common/local-holdings.ts';
+import { bucketAt, isBucket, KEEP_PASSPHRASE, passphraseNeedsBucket, secretsOf } from './bucket/access.ts';
 import { archiveOf, claim } from './bucket/archive.ts';
 import { pruneBucket, saveMakingRoom } from './bucket/prune.ts';
 import { stagingScope, withStaging } from './bucket/staging.ts';
 import { upload, type Uploaded } from './bucket/upload.ts';
 import { copyDataFile, isHistoryFile, isLog, openDataFiles, type OpenFile, openFile } from './data-files.ts';
 import { checkMounted, deviceOf } from './disks.ts';
-import { incompleteGroups, missingGroups, openCopy } from './open-copy.ts';
+import { incompleteGroups, openCopy } from './open-copy.ts';
 import { type About, bytesOf, type Manifest, pathsIn, writeManifest } from './manifest.ts';
 import { damagedFiles, type MissingHistory, missingHistory } from './missing-history.ts';
-import { type Nightly, nightlyFlags, type Outcome, runNightly, type Saved, saveInFolder } from './nightly.ts';
+import {
+  failsAsPartial,
+  type Nightly,
+  nightlyFlags,
+  type Outcome,
+  runNightly,
+  type Saved,
+  saveInFolder,
+} from './nightly.ts';
 import { saveSettings } from './settings.ts';
 import { checkEmpty, checkOutside, fillDirectory } from './target.ts';
 import { SUMMARIES } from '../../summaries.ts';
@@ -35,6 +45,7 @@ export const backupCommand: Command = {
   flags: {
     data: { value: 'DIR', help: 'data directory of the broker (default: that of the installed one)' },
     ...nightlyFlags,
+    partial: { help: 'succeed although the broker has only some shards, because you back up other brokers, too' },
     json: { help: 'print JSON' },
   },
   run: runBackup,
@@ -55,14 +66,13 @@ async function runBackup(values: Values): Promise<number> {
     throw invalidArgument('words', 'use: vedette backup DIR, or vedette backup --to DIR [--keep N] [--after COMMAND]');
   if (target !== undefined && isBucket(target))
     throw invalidArgument('words', 'for a bucket, use: vedette backup --to s3://BUCKET/PREFIX');
-  if (!isBucket(values.optional('to') ?? '') && values.isSet('passphrase-file'))
-    hint('warning: a backup in a directory is not encrypted. --passphrase-file is for s3://');
+  if (!isBucket(values.optional('to') ?? '') && values.isSet('passphrase-file')) throw passphraseNeedsBucket();
   if (target === undefined)
     return runNightly(values, (nightly) => (isBucket(nightly.directory) ? saveToBucket : saveToDisk)(values, nightly));
-  const { problems } = await save(values, target, target);
+  const { problems, lacks } = await save(values, target, target);
   // The copy is kept: it is better than none.
   for (const problem of problems) hint(`vedette: ${problem}`);
-  return problems.length === 0 ? 0 : 1;
+  return failsAsPartial(values, lacks) || problems.length > 0 ? 1 : 0;
 }
 
 async function saveToDisk(values: Values, nightly: Nightly): Promise<Saved> {
@@ -132,9 +142,15 @@ async function save(values: Values, target: string, shown: string, send?: Send):
     const about = { savedAt, broker, cluster: copy.plan.cluster };
     const opened = (path: string) => direct.get(path) ?? openFile(target, path);
     const saved = await (send?.(about, pathsIn(target).map(opened), problems) ?? writeManifest(target, about));
-    const result = { problems, ...saved, incomplete: incompleteGroups(copy.plan), accepted: history.accepted };
+    const losses = Object.values(holdingsIn(target).losses).map((loss) => `accepted: ${lossText(loss)}`);
+    const result = {
+      problems,
+      ...saved,
+      incomplete: incompleteGroups(copy.plan),
+      accepted: [...history.accepted, ...losses],
+    };
     printAnswer(values, result, () => textOf(shown, result));
-    return { problems: result.problems, lacks: missingGroups(copy.plan) };
+    return { problems: result.problems, lacks: result.incomplete };
   });
 }
 
@@ -161,14 +177,16 @@ interface Result extends Manifest, MissingHistory, Partial<Omit<Uploaded, keyof 
 
 function textOf(target: string, result: Result): string {
   const { broker, cluster, files, incomplete, problems, accepted, uploadedBytes, unreadBytes, replacedPieces } = result;
-  const verdict = problems.length > 0 ? 'with problems' : unreadBytes ? 'checked in part' : 'checked';
+  const verdict =
+    problems.length > 0
+      ? 'with problems'
+      : `${incomplete.length > 0 ? 'only some shards, ' : ''}checked${unreadBytes ? ' in part' : ''}`;
   const sent = uploadedBytes === undefined ? '' : `; uploaded ${sizeText(uploadedBytes)}`;
   const lines = [`saved ${broker} of cluster ${cluster} in ${target}: ${files.length} files, ${verdict}${sent}`];
   if (unreadBytes) lines.push(`${sizeText(unreadBytes)} of the saved history was not read back this time`);
   if (replacedPieces) lines.push(`The store had damaged ${replacedPieces} of the pieces. They were uploaded again`);
   if (result.lostPieces)
     lines.push(`The store has lost ${result.lostPieces} of the last backup's pieces. This backup has all of its own`);
-  if (incomplete.length > 0)
-    lines.push(`This backup lacks all or part of ${incomplete.join(', ')}. Back up other brokers, too`);
+  if (incomplete.length > 0) lines.push(`This backup lacks all or part of ${incomplete.join(', ')}`);
   return `${[...lines, ...accepted].join('\n')}\n`;
 }

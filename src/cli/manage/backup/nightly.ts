@@ -86,8 +86,17 @@ async function runCommand(command: string, backup: string): Promise<string[]> {
 
 export interface Outcome {
   readonly problems: readonly string[];
-  /** The shards that the broker does not have. */
+  /** The shards that the broker does not have in full. */
   readonly lacks: readonly string[];
+}
+
+/** Says how to get the whole. Such a backup is no problem for `--keep`: in a large cluster, there is no better one of this broker. */
+export function failsAsPartial(values: Values, lacks: Outcome['lacks']): boolean {
+  if (lacks.length === 0 || values.switch('partial')) return false;
+  hint(
+    'vedette: the copy is kept, but it cannot restore the whole cluster. Back up other brokers, too, until each shard is in one of the backups, and restore them together: vedette restore DIR DIR…. Add --partial to each backup of such a set',
+  );
+  return true;
 }
 
 /** Makes a backup in `target`. */
@@ -133,5 +142,7 @@ export async function runNightly(values: Values, saveNext: (nightly: Nightly) =>
   const isReported =
     isWatched &&
     (await reportBackup({ event: 'ended', directory, problem: problems.join('; '), lacks: [...lacks] }, hasAnswered));
-  return problems.length === 0 ? 0 : isReported ? REPORTED_FAILURE : 1;
+  if (problems.length > 0) return isReported ? REPORTED_FAILURE : 1;
+  // The cluster knows what the installed backups of all brokers have, and alerts if none has some shard.
+  return !isReported && failsAsPartial(values, lacks) ? 1 : 0;
 }

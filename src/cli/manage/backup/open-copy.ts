@@ -1,5 +1,6 @@
 // Opens a copied data directory as `vedette cluster recover` does. This checks that a broker can start from it.
 import type { Recovery, RecoveryPlan } from '../../../actors/cluster/control/recovery.ts';
+import type { SoleVoter } from '../../../actors/cluster/raft/sole-voter.ts';
 import type { BrokerId, GroupId } from '../../../core/base/ids.ts';
 import { openDataDirectory } from '../cluster/open-recovery.ts';
 
@@ -21,10 +22,10 @@ export function openCopy(directory: string, self: BrokerId): OpenCopy {
   }
 }
 
+/** In a large cluster, most brokers are learners of the control group. They get every change, like a follower that votes. */
+export const isWhole = ({ group, risk }: SoleVoter): boolean =>
+  risk === null || (group === 'control' && risk === 'learner');
+
 /** The groups of which the broker may not have all data. In a large cluster, each broker has only some of the shards. */
 export const incompleteGroups = ({ groups }: RecoveryPlan): GroupId[] =>
-  groups.filter(({ risk }) => risk !== null).map(({ group }) => group);
-
-/** The groups of which the broker is no member. Other risks pass by themselves, as when a replica catches up. */
-export const missingGroups = ({ groups }: RecoveryPlan): GroupId[] =>
-  groups.filter(({ risk }) => risk === 'nothing' || risk === 'outsider').map(({ group }) => group);
+  groups.filter((group) => !isWhole(group)).map(({ group }) => group);

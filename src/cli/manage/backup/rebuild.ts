@@ -6,25 +6,30 @@
 //   1. All brokers of the new cluster take a group from the same backup, and add the same entries. So their logs are equal, although they
 //      do not talk to each other.
 //   2. The id of such a cluster is a hash of all that decides this. Brokers that were restored differently refuse each other.
-//   3. identity.json is written last. No broker starts with a log but without that file, so none starts with half of the data.
+//   3. Each of them finds the same losses, because it looks for all shards, and not only for its own.
+//   4. identity.json is written last. No broker starts with a log but without that file, so none starts with half of the data.
 import { createHash } from 'node:crypto';
-import { rmSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { recoveryEntries } from '../../../actors/cluster/control/recovery.ts';
+import { recoveryEntries, type Remains } from '../../../actors/cluster/control/recovery.ts';
 import type { SoleVoter } from '../../../actors/cluster/raft/sole-voter.ts';
 import { openLog } from '../../../actors/base/stores/log/create-log-store.ts';
 import { type Identity, saveIdentity } from '../../../actors/base/stores/identity.ts';
 import type { BrokerLog, LogEntry, LogWrite } from '../../../actors/base/stores/log/log-store.ts';
+import { MESSAGES_NOTE } from '../../../actors/features/upkeep/message-hold.ts';
 import { createControlState, encodeControlEntry } from '../../../core/features/control/control-state.ts';
+import { lossesOf } from '../../../core/features/upkeep/recovery.ts';
+import { shortList } from '../../../core/base/text/units.ts';
 import { VedetteError } from '../../../core/base/errors.ts';
 import { parseHistoryFile } from '../../../core/data/history/files.ts';
 import { type BrokerId, type ClusterId, type GroupId, type LogIndex, shardGroup } from '../../../core/base/ids.ts';
 import { computeLayout } from '../../../core/data/cluster/placement.ts';
 import { diskPorts } from '../cluster/open-recovery.ts';
+import { noteHoldings, shardsAmong } from '../cluster/recovery-losses.ts';
 import { randomName } from '../../common/process/process.ts';
 import { DISKS_NOTE } from './disks.ts';
 import type { Backup } from './manifest.ts';
-import { type OpenCopy, openCopy } from './open-copy.ts';
+import { isWhole, type OpenCopy, openCopy } from './open-copy.ts';
 import { SETTINGS_FILE } from './settings.ts';
 
 export interface Rebuild {
@@ -35,6 +40,8 @@ export interface Rebuild {
   /** The gRPC addresses of all brokers of the new cluster. */
   readonly members: Readonly<Record<string, string>>;
   readonly target: string;
+  /** True to go on although the backups lack something. */
+  readonly acceptsLoss: boolean;
   readonly copyFiles: (backup: Backup, directory: string, isWanted: (path: string) => boolean) => Promise<void>;
 }
 
@@ -43,13 +50,15 @@ export interface Rebuilt {
   readonly sources: ReadonlyMap<GroupId, Backup>;
   /** The zones of the old brokers, by which the shards are placed. Empty for a single broker. */
   readonly zones: ReadonlyMap<string, string>;
-  /** The groups that no backup has in full. */
-  readonly incomplete: readonly GroupId[];
+  /** By the names of their documents. */
+  readonly losses: Remains['losses'];
 }
 
 type Write = (change: LogWrite) => Promise<void>;
 
 const READ_BYTES = 4 * 1024 * 1024;
+/** The backups of several brokers count as one moment if they are this close. */
+const TOGETHER_MS = 5 * 60_000;
 
 const isOfRaft = (path: string): boolean => /^(?:identity\.json$|log\/|snapshots\/)/.test(path);
 const groupOf = (path: string) =>
@@ -80,6 +89,8 @@ export async function rebuild(order: Rebuild): Promise<Rebuilt> {
     return isOfBroker(path) ? (own ?? backups[0]) : rebuilt.sources.get(groupOf(path) as GroupId);
   }
   for (const backup of backups) await copyFiles(backup, target, (path) => sourceOf(path) === backup);
+  noteHoldings(target, shardsAmong(Array.from(rebuilt.sources.keys(), (group) => ({ group }))), rebuilt.losses);
+  writeFileSync(join(target, `${MESSAGES_NOTE}.json`), JSON.stringify({ isHeld: true }), { flush: true });
   saveIdentity(ports.disk, target, {
     ...identity,
     broker: self,
@@ -109,15 +120,18 @@ async function withCopy<Result>(
 
 async function writeGroups(order: Rebuild, first: OpenCopy, write: Write): Promise<Rebuilt & { index: LogIndex }> {
   const { backups, self, members } = order;
-  const { cluster, zones, voters, entries } = await planCluster(order, first);
-  const sources = new Map<GroupId, Backup>();
-  const lacking = ({ plan }: OpenCopy) =>
-    plan.groups.filter(({ group }) => voters.get(group)?.includes(self) && !sources.has(group));
-  let index = 0;
+  const { cluster, zones, voters, entriesWith } = await planCluster(order, first);
+  const isOwn = (group: GroupId) => voters.get(group)?.includes(self) === true;
+  /** For all groups, also those of other brokers. */
+  const found = new Map<GroupId, Backup>();
+  const lacking = ({ plan }: OpenCopy) => plan.groups.filter(({ group }) => !found.has(group));
+  let control = first.plan.groups[0] as SoleVoter;
 
   async function take(backup: Backup, { recovery }: OpenCopy, groups: readonly SoleVoter[]): Promise<void> {
     for (const stored of groups) {
       const { group, mustDiscardLog } = stored;
+      found.set(group, backup);
+      if (!isOwn(group)) continue;
       // A history that is ahead of its log would skip new entries. Only a single broker can make up for that (raft/start.ts).
       if ((mustDiscardLog || hasLaterHistory(backup, stored)) && Object.keys(members).length > 1)
         throw new VedetteError(
@@ -125,29 +139,62 @@ async function writeGroups(order: Rebuild, first: OpenCopy, write: Write): Promi
           `the log of ${group} in ${backup.place} is not whole. Use other backups, or restore one broker, without --id`,
         );
       if (!mustDiscardLog) await copyLog(group, recovery.log, write);
-      const change = stored.write(group === 'control' ? entries : [], voters.get(group));
-      await write(change);
-      if (group === 'control') index = change.entries.at(-1)?.index ?? 0;
-      sources.set(group, backup);
+      // Its last entries have the losses, which are not known yet.
+      if (group === 'control') control = stored;
+      else await write(stored.write([], voters.get(group)));
     }
   }
 
   for (const [at, backup] of backups.entries()) {
-    const takeWhole = (copy: OpenCopy) =>
-      take(
-        backup,
-        copy,
-        lacking(copy).filter(({ risk }) => risk === null),
-      );
+    const takeWhole = (copy: OpenCopy) => take(backup, copy, lacking(copy).filter(isWhole));
     if (at === 0) await takeWhole(first);
     else if (lacking(first).length > 0) await withCopy(order, at, takeWhole);
   }
   const incomplete = lacking(first);
+  if (!order.acceptsLoss) refuseLoss(incomplete, found);
+  const savedMs = Math.max(...backups.map(({ savedAt }) => Date.parse(savedAt)));
+  const losses = { ...lossesOf(shardsAmong(incomplete), 0, savedMs), ...lossesOfOlder(found, savedMs) };
   await take(backups[0], first, incomplete);
-  return { cluster, zones, sources, index, incomplete: incomplete.map(({ group }) => group) };
+  const change = control.write(entriesWith({ losses, hold: { savedMs } }), voters.get('control'));
+  await write(change);
+  const sources = new Map([...found].filter(([group]) => isOwn(group)));
+  return { cluster, zones, sources, losses, index: change.entries.at(-1)?.index ?? 0 };
 }
 
-/** Places the shards as the running cluster will, so that none moves afterwards. `entries` are for the control group. */
+/** The history files of a group that were damaged or lost when it was saved, unless an admin had accepted that. */
+function lostFiles({ files }: Backup, group: GroupId): string[] {
+  const paths = files.flatMap(({ path }) => (groupOf(path) === group ? path : []));
+  return paths.filter((path) => path.endsWith('.damaged') && !paths.includes(path.replace(/damaged$/, 'accepted')));
+}
+
+/** @throws VedetteError DATA_LOSS */
+function refuseLoss(incomplete: readonly SoleVoter[], found: ReadonlyMap<GroupId, Backup>): void {
+  const named = (groups: readonly GroupId[]) => shortList(groups, 8);
+  const damaged = [...found].flatMap(([group, backup]) => (lostFiles(backup, group).length > 0 ? group : []));
+  const problems = [
+    incomplete.length > 0 &&
+      `no backup has all of ${named(incomplete.map(({ group }) => group))}. Name the backups of more brokers: vedette restore DIR DIR…. In a bucket, each broker needs its own backup`,
+    damaged.length > 0 &&
+      `the backup lacks history files of ${named(damaged)}. Name the backup of another broker first, or use an earlier one`,
+  ].filter(Boolean);
+  if (problems.length === 0) return;
+  throw new VedetteError(
+    'DATA_LOSS',
+    `${problems.join('. Also, ')}. Nothing was restored. With --accept-loss, the restore goes on, and answers about that time say that they are incomplete`,
+  );
+}
+
+/** A shard from an older backup than the newest lacks the time between them. */
+function lossesOfOlder(found: ReadonlyMap<GroupId, Backup>, newestMs: number): Remains['losses'] {
+  const older = new Set([...found.values()].filter(({ savedAt }) => Date.parse(savedAt) < newestMs - TOGETHER_MS));
+  const all = Array.from(older, (backup) => {
+    const groups = [...found].flatMap(([group, source]) => (source === backup ? { group } : []));
+    return Object.entries(lossesOf(shardsAmong(groups), Date.parse(backup.savedAt), newestMs));
+  });
+  return Object.fromEntries(all.flat());
+}
+
+/** Places the shards as the running cluster will, so that none moves afterwards. The entries are for the control group. */
 async function planCluster({ backups, identity, members }: Rebuild, first: OpenCopy) {
   const { founding } = identity;
   const brokers = Object.keys(members).sort() as BrokerId[];
@@ -170,8 +217,8 @@ async function planCluster({ backups, identity, members }: Rebuild, first: OpenC
       ['control', brokers],
       ...replicas.map((ids, shard) => [shardGroup(shard), ids.toSorted()] as const),
     ]),
-    entries: [
-      ...recoveryEntries(founding, { ...facts[0], clusterId: cluster }, stampMs),
+    entriesWith: (remains: Remains) => [
+      ...recoveryEntries(founding, { ...facts[0], clusterId: cluster }, stampMs, remains),
       ...changes.map((change) => encodeControlEntry({ stampMs, ...change })),
     ],
   };

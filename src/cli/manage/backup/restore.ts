@@ -10,15 +10,17 @@ import { invalidArgument } from '../../../core/base/errors.ts';
 import { parseBrokerId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { parseAddress, parsePeers } from '../../../core/base/text/units.ts';
+import { CONFIRM_COMMAND, lossText } from '../../../core/features/upkeep/recovery.ts';
 import { checkFree } from '../../common/process/check-free.ts';
 import type { Command, Values } from '../../common/flags.ts';
-import { flagsText, lastRetention } from '../../run/broker/last-retention.ts';
+import type { RetentionTexts } from '../../run/broker/last-retention.ts';
 import { keepOwner } from '../../common/process/protect-data.ts';
 import { brokerDataOf, installedBroker } from '../../install/installed.ts';
 import { dataDirectoryOf } from '../../install/unit.ts';
 import { bucketFlags } from './bucket/access.ts';
 import type { Backup } from './manifest.ts';
 import { type Rebuild, rebuild, type Rebuilt } from './rebuild.ts';
+import { restoreRetention, retentionLine } from './restored-retention.ts';
 import { checkNoOtherServer, restoreSettings, SETTINGS_FILE } from './settings.ts';
 import { backupsOf, copyFiles, extractFile, printBackups } from './sources.ts';
 import { checkEmpty, fillDirectory } from './target.ts';
@@ -48,13 +50,15 @@ export const restoreCommand: Command = {
     },
     ...bucketFlags,
     'as-of': { value: 'TIME', help: 'for s3://: ignore the backups after this day, or this time of --list' },
-    'accept-loss': { help: 'for s3://: go on without history files that are damaged in the bucket' },
+    'accept-loss': { help: 'go on without the shards or history files that the backups lack; answers will say so' },
     list: { help: 'for s3://: only list the backups' },
     json: { help: 'with --list: print JSON' },
     extract: { value: 'NAME', help: 'only write this file, such as a block, into the current directory' },
   },
   run: runRestore,
 };
+
+const HOLD_LINE = `It sends no messages until an agent of the backup reports, or an admin confirms on the first page of the dashboard, or with: ${CONFIRM_COMMAND}`;
 
 async function runRestore(values: Values): Promise<number> {
   if (values.words.length === 0)
@@ -94,12 +98,19 @@ async function restore(values: Values, backups: Rebuild['backups'], scratch: str
     self,
     members: await membersOf(values, self, identity),
     target,
+    acceptsLoss: values.switch('accept-loss'),
     copyFiles: (backup, directory, isWanted) => copyFiles(backup, directory, isWanted, values.switch('accept-loss')),
   };
   const rebuilt = await fillDirectory(target, 0, () => rebuild(order));
+  const retention = await restoreRetention(backups, target, scratch);
   forgetLastRun(target);
   keepOwner(target);
-  return [...resultLines(order, rebuilt), retentionText(target), ...settingsLines(scratch, target, values)];
+  return [
+    ...resultLines(order, rebuilt),
+    retentionLine(retention),
+    ...settingsLines(scratch, target, retention, values),
+    HOLD_LINE,
+  ];
 }
 
 /** An old address must be free on this host. It is stored in the restored data, and the broker cannot start with another. */
@@ -118,7 +129,7 @@ async function membersOf(values: Values, self: string, { memberList }: Identity)
 }
 
 function resultLines({ backups, identity, self, members, target }: Rebuild, rebuilt: Rebuilt): string[] {
-  const { cluster, zones, sources, incomplete } = rebuilt;
+  const { cluster, zones, sources, losses } = rebuilt;
   const [first] = backups;
   const others = Object.keys(members).filter((id) => id !== self);
   const isAlone = others.length === 0;
@@ -132,10 +143,7 @@ function resultLines({ backups, identity, self, members, target }: Rebuild, rebu
     if (backup.hasProblems)
       lines.push(`The backup of ${backup.broker} had problems. --list shows earlier ones, and --as-of takes one`);
   }
-  if (incomplete.length > 0)
-    lines.push(
-      `Every backup lacks all or part of ${incomplete.join(', ')}. These shards have only the rows that ${first.broker} had`,
-    );
+  for (const loss of Object.values(losses)) lines.push(`From now on, answers say that ${lossText(loss)}`);
   const withoutZone = Object.keys(members).filter((id) => !zones.get(id));
   if (withoutZone.length > 0 && [...zones.values()].some(Boolean))
     lines.push(`The backup has no zone for ${withoutZone.join(', ')}. Shards move when all brokers have a --zone`);
@@ -150,15 +158,8 @@ function resultLines({ backups, identity, self, members, target }: Rebuild, rebu
   return lines;
 }
 
-function retentionText(target: string): string {
-  const last = lastRetention(target);
-  return last === null
-    ? 'The backup does not say for how long samples were kept. Give each broker your former --retention, or it deletes those that are over a week old'
-    : `The broker had ${flagsText(last)}. A broker with less deletes the rest`;
-}
-
 /** Restores the flags and certificates of an installed server, or says why not. A trial with --data changes nothing else on this host. */
-function settingsLines(directory: string, target: string, values: Values): string[] {
+function settingsLines(directory: string, target: string, retention: RetentionTexts | null, values: Values): string[] {
   const unused = `The flags and certificates in ${SETTINGS_FILE} were not restored`;
   if (!existsSync(join(directory, SETTINGS_FILE))) return [];
   if (process.getuid?.() !== 0) return [`${unused}: only root can do that`];
@@ -168,7 +169,7 @@ function settingsLines(directory: string, target: string, values: Values): strin
     ];
   if (values.optional('data') !== undefined && !values.switch('settings'))
     return [`${unused}: with --data, that needs --settings`];
-  return restoreSettings(directory, resolve(target));
+  return restoreSettings(directory, resolve(target), retention ?? {});
 }
 
 /** The time since the backup was no outage: the old cluster may have run until now. */

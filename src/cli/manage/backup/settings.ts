@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { mapValues } from '../../../core/base/collections.ts';
 import { VedetteError } from '../../../core/base/errors.ts';
 import { splitAddress } from '../../../core/base/text/units.ts';
 import { isLocal } from '../../common/process/check-exposure.ts';
@@ -18,6 +19,7 @@ import {
 import { LISTEN_FLAGS } from '../../install/plan.ts';
 import { PARTS, ROLES } from '../../install/roles.ts';
 import { ensureUser, makeSharedDirectory, run } from '../../install/system.ts';
+import type { RetentionFlag, RetentionTexts } from '../../run/broker/last-retention.ts';
 
 export const SETTINGS_FILE = 'settings.tar';
 
@@ -77,9 +79,9 @@ function copyMissing(from: string, to: string): void {
 
 /**
  * Puts the files in place, unless this host has them, and keeps the flags for the next installation.
- * @param data the directory of the restored broker. @returns lines for the user.
+ * @param data the directory of the restored broker. @param retention replaces the flags of the old one. @returns lines for the user.
  */
-export function restoreSettings(backup: string, data: string): string[] {
+export function restoreSettings(backup: string, data: string, retention: RetentionTexts): string[] {
   process.umask(0o022);
   ROLES.forEach(ensureUser);
   makeSharedDirectory(STATE_DIRECTORY);
@@ -91,7 +93,11 @@ export function restoreSettings(backup: string, data: string): string[] {
       return [`${SETTINGS_FILE} was not used, because the services of this host belong to another cluster`];
     for (const part of PARTS.filter((each) => existsSync(unpacked + configFile(each)))) {
       const flags = forThisHost(readSettings(unpacked + configFile(part)));
-      keepFlags(part, part === 'broker' ? { ...flags, data } : flags);
+      const isFormer = (flag: string) => 'retention' in retention && flag.startsWith('retention');
+      const ofBroker = mapValues(flags, (value, flag) =>
+        isFormer(flag) ? (retention[flag as RetentionFlag] ?? '100%') : value,
+      );
+      keepFlags(part, part === 'broker' ? { ...ofBroker, data } : flags);
       rmSync(unpacked + configFile(part));
     }
     for (const role of ROLES) rmSync(unpacked + tokenFileOf(role), { force: true });

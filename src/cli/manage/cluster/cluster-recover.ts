@@ -15,6 +15,7 @@ import { keepOwner } from '../../common/process/protect-data.ts';
 import { cell, table } from '../../common/print/table.ts';
 import { installedBroker } from '../../install/installed.ts';
 import { openDataDirectory } from './open-recovery.ts';
+import { lossesOfRecovery, noteHoldings, shardsAmong } from './recovery-losses.ts';
 
 const RISKS: Readonly<Record<Risk, string>> = {
   nothing: 'this broker has no data of it, so it starts empty',
@@ -39,7 +40,7 @@ export async function recover(words: readonly string[], values: Values): Promise
     const plan = recovery.makePlan();
     const risks = plan.isSoleMember ? [] : [...risksOf(plan), ...(await risksOfRunning(self, plan, values))];
     const newCluster =
-      values.switch('yes') && !plan.isSoleMember ? await carryOut(recovery, plan, risks, values) : null;
+      values.switch('yes') && !plan.isSoleMember ? await carryOut(recovery, directory, plan, risks, values) : null;
     const asJson = values.switch('json');
     process.stdout.write(
       asJson ? jsonLine(dataOf(self, plan, newCluster)) : textOf(self, directory, plan, risks, newCluster),
@@ -58,6 +59,7 @@ function required(value: string | undefined, name: string, what: string): string
 
 async function carryOut(
   recovery: Recovery,
+  directory: string,
   plan: RecoveryPlan,
   risks: readonly string[],
   values: Values,
@@ -67,8 +69,10 @@ async function carryOut(
       'accept-data-loss',
       `${risks.join('\n')}\nNothing was changed. To continue anyway, use --accept-data-loss`,
     );
+  const losses = await lossesOfRecovery(recovery.log, plan, Date.now());
+  noteHoldings(directory, shardsAmong(plan.groups), losses);
   return new Promise((resolve, reject) => {
-    recovery.carryOut(plan, (error, cluster) => (error === null ? resolve(cluster) : reject(error)));
+    recovery.carryOut(plan, { losses }, (error, cluster) => (error === null ? resolve(cluster) : reject(error)));
   });
 }
 
@@ -146,6 +150,7 @@ function textOf(
     tableOf(plan.groups),
     'All data on this broker is kept. Data that only the other brokers acknowledged, after these entries, is lost. If several',
     'brokers are left, recover the one whose last entries have the highest term, and among those the highest index.',
+    'Answers about the time of which samples may be lost will say that they are incomplete.',
     ...risks.map((risk) => `At risk: ${risk}.`),
     '',
     ...(newCluster === null

@@ -1,6 +1,5 @@
 // The flags of `vedette broker`, and the settings that follow from them.
 import { checkHold } from '../../../actors/cluster/control/feature-switch.ts';
-import { historyDirectories } from '../../../actors/storage/history/files/shard-files.ts';
 import { checkRaftOptions } from '../../../actors/cluster/raft/options.ts';
 import type { Disk } from '../../../actors/base/stores/disk/disk.ts';
 import { holdsIdentity, type Identity, readIdentity } from '../../../actors/base/stores/identity.ts';
@@ -18,7 +17,7 @@ import { logFormatFlag } from '../../common/process/log.ts';
 import { memoryBytesOf } from './memory-flag.ts';
 import { parquetFlag, parquetOf } from './parquet-flag.ts';
 import { remoteWriteFlags, remoteWriteOf } from './remote-write.ts';
-import { retentionOf } from './retention.ts';
+import { chooseRetention } from './retention.ts';
 
 export const brokerFlags: Command['flags'] = {
   id: { value: 'ID', required: true, help: 'broker id' },
@@ -55,16 +54,18 @@ export const brokerFlags: Command['flags'] = {
   retention: {
     value: 'DURATION',
     default: '7d',
+    defaultHelp: 'as before, or as at the other brokers; at first 7d',
     help: 'time for which the samples of agents, and others that are less than 5 s apart, are kept',
   },
   'retention-rollups': {
     value: 'DURATION',
     default: '400d',
+    defaultHelp: 'as before, or as at the other brokers; at first 400d',
     help: 'time for which their summaries of each minute, and the samples of exporters, are kept',
   },
   'retention-bytes': {
     value: 'SIZE',
-    help: 'disk space for both, such as 20G, or 50% of the disk; the oldest samples go first',
+    help: 'disk space for both, such as 20G, or 50% of the disk; the oldest samples go first. It is remembered, and 100% lifts it',
   },
   parquet: parquetFlag,
   'hold-formats': {
@@ -136,7 +137,7 @@ export async function settingsOf(values: Values, disk: Disk) {
     storage: parseStorageUrl(values.text('storage')),
     remoteWriteTarget: await remoteWriteOf(values),
     memoryBytes: memoryBytesOf(values),
-    retention: retentionOf(values, historyDirectories(directory).directory),
+    retention: chooseRetention(values, directory, isKnown),
     parquet: parquetOf(values),
     raft: raftOptionsOf(values),
   };

@@ -29,6 +29,7 @@ import { createGrpcSnapshots } from '../../../actors/transports/grpc/grpc-snapsh
 import { sendPulses } from '../../../actors/transports/grpc/pulses.ts';
 import { watchMainThread } from '../../../actors/transports/notifications/watch-main-thread.ts';
 import { crc32c } from '../../../core/base/crc32c.ts';
+import type { Retention } from '../../../core/data/history/retention.ts';
 import { reduce } from '../../../core/data/compute/reduce.ts';
 import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
 import type { ClusterId } from '../../../core/base/ids.ts';
@@ -39,7 +40,7 @@ import { createInspector, type Inspector } from '../../../streams/charts/inspect
 import { createRandom, type Random } from '../../../streams/random.ts';
 import { createRealClock, type RealClock } from '../../../streams/time/real-clock.ts';
 import type { Wire } from '../../../streams/wire.ts';
-import { brokerFlags, settingsOf } from './broker-flags.ts';
+import { brokerFlags, type Settings, settingsOf } from './broker-flags.ts';
 import { startServers } from './broker-servers.ts';
 import { checkFree } from '../../common/process/check-free.ts';
 import { warnOfBrokenAddon } from '../../common/process/check-addon.ts';
@@ -49,7 +50,7 @@ import { compileOnlyWhileBusy } from '../../common/process/baseline-code.ts';
 import { sizeHeapByLoad } from '../../common/process/heap-growth.ts';
 import { limitInlining } from '../../common/process/inlining.ts';
 import { compactHeapAfterStart } from '../../common/process/compact-heap.ts';
-import { noteRetention } from './last-retention.ts';
+import { keepRetention } from './cluster-retention.ts';
 import { convertHistory } from './parquet-flag.ts';
 import { say, warn } from '../../common/process/log.ts';
 import {
@@ -128,7 +129,6 @@ async function runBroker(values: Values): Promise<number> {
   const { identity, log, ...opened } = openBrokerDirectory(ports, id, start, () => randomName(16), checkIdentity);
   await convertHistory(directory, settings.parquet);
   tuneV8(clock, () => Object.keys(identity.identity.memberList.members).length === 1);
-  noteRetention(directory, values, warn);
   const snapshots = openSnapshots({
     disk: opened.disk,
     directory: `${directory}/snapshots`,
@@ -152,6 +152,7 @@ async function runBroker(values: Values): Promise<number> {
   const withFaults = <In, Out>(dial: (address: string) => Wire<In, Out>) => faults?.wrapDial(dial) ?? dial;
   const threads = createThreadPool({ id: `${id}/pool`, clock, inspector, reduce: nativeReduce ?? reduce });
   const mainThread = watchMainThread({ self: id, identity, log, clock, warn });
+  const engine = openEngine(id, clock, inspector, random);
   const broker = createBroker({
     id,
     grpcAddress: self.grpc,
@@ -183,15 +184,7 @@ async function runBroker(values: Values): Promise<number> {
     ...mainThread.ports,
     say,
     warn,
-    history: createHistoryStore({
-      disk,
-      ...historyDirectories(directory),
-      engine: openEngine(id, clock, inspector, random),
-      tools: blockTools,
-      clock,
-      retention: settings.retention,
-      warn,
-    }),
+    history: keepRetention(settings, identity, historyOpener(settings, disk, clock, engine)),
     ...settings.remoteWriteTarget,
     ...redis,
   });
@@ -237,6 +230,18 @@ async function runBroker(values: Values): Promise<number> {
   await threads.close();
   return 0;
 }
+
+const historyOpener =
+  (settings: Settings, disk: Disk, clock: Clock, engine: ReturnType<typeof openEngine>) => (retention: Retention) =>
+    createHistoryStore({
+      disk,
+      ...historyDirectories(settings.directory),
+      engine,
+      tools: blockTools,
+      clock,
+      retention,
+      warn,
+    });
 
 const openEngine = (id: string, clock: Clock, inspector: Inspector, random: Random) =>
   createEngineClient({

@@ -1,20 +1,76 @@
-import { existsSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+// Decides how much history a broker keeps. Only a flag shortens what it has kept before.
+import { existsSync, lstatSync, readdirSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
 import { diskSizeSync } from '../../../actors/base/stores/disk/disk-size.ts';
+import { historyDirectories } from '../../../actors/storage/history/files/shard-files.ts';
 import type { Retention } from '../../../core/data/history/retention.ts';
 import { invalidArgument } from '../../../core/base/errors.ts';
-import { HOUR_MS, parseDuration, parseSize } from '../../../core/base/text/units.ts';
+import { durationOf, HOUR_MS, parseDuration, parseSize } from '../../../core/base/text/units.ts';
 import type { Values } from '../../common/flags.ts';
+import {
+  type LastRetention,
+  lastRetention,
+  longestOf,
+  RETENTION_FLAGS,
+  type RetentionFlag,
+  type RetentionTexts,
+  shortenings,
+  spannedByFiles,
+  textsFrom,
+  TIMES,
+} from './last-retention.ts';
 
 /** A smaller size lacks its unit, and would remove all history. */
 const BYTES_MIN = 1024 ** 2;
+/** The history of a running broker is a little above its limit now and then. */
+const SLACK = 1.05;
+
+export interface RetentionChoice {
+  /** The flags that are neither given nor stored. The other brokers decide these. */
+  readonly open: readonly RetentionFlag[];
+  readonly warnings: readonly string[];
+  withAnswers(answers: readonly RetentionTexts[]): { readonly texts: RetentionTexts; readonly retention: Retention };
+}
 
 /**
- * Reads how long samples and rollups (their summaries for each minute) are kept.
- * @param directory that of the history. @throws VedetteError INVALID_ARGUMENT naming the flag.
+ * Chooses how long samples and rollups (their summaries for each minute) are kept: by the flag, or else as stored, or else as at the other
+ * brokers, or else by default. @param isKnown true if a broker has used the directory before. @throws VedetteError INVALID_ARGUMENT naming the flag.
  */
-export function retentionOf(values: Values, directory: string): Retention {
-  const [samples, rollups] = [values.text('retention'), values.text('retention-rollups')];
+export function chooseRetention(values: Values, data: string, isKnown: boolean): RetentionChoice {
+  const last = isKnown ? (lastRetention(data) ?? guessRetention(values, data)) : null;
+  const open = (last?.open ?? RETENTION_FLAGS).filter((flag) => !values.isSet(flag));
+  const own = textsFrom((flag) => (values.isSet(flag) ? undefined : last?.texts[flag]) ?? values.optional(flag));
+  retentionOf(own, data);
+
+  function withAnswers(answers: readonly RetentionTexts[]) {
+    const chosen = textsFrom((flag) => {
+      if (answers.length === 0 || !open.includes(flag)) return own[flag];
+      const theirs = answers.map((answer) => answer[flag]);
+      return flag === 'retention-bytes' ? largestOf(theirs, data) : longestOf([last?.texts[flag], ...theirs]);
+    });
+    // Rollups are kept at least as long as samples. Of the two times, the open one gives way.
+    const longest = longestOf(TIMES.map((flag) => chosen[flag])) ?? '';
+    const rollups = open.includes('retention-rollups') ? longest : (chosen['retention-rollups'] ?? '');
+    const isTooLong = durationOf(longest) !== durationOf(rollups);
+    const texts = { ...chosen, ...(isTooLong && { retention: rollups }), 'retention-rollups': rollups };
+    return { texts, retention: retentionOf(texts, data) };
+  }
+
+  return { open, warnings: shortenings(last?.texts ?? {}, values), withAnswers };
+}
+
+/** For a directory that does not say its retention: keeps all that it has. */
+function guessRetention(values: Values, data: string): LastRetention {
+  const spanned = spannedByFiles(data);
+  const timeOf = (flag: RetentionFlag) =>
+    longestOf([values.isSet(flag) ? undefined : values.text(flag), spanned[flag]]);
+  const samples = timeOf('retention') ?? '';
+  const rollups = longestOf([timeOf('retention-rollups'), samples]) ?? '';
+  return { texts: { retention: samples, 'retention-rollups': rollups }, open: TIMES };
+}
+
+function retentionOf(texts: RetentionTexts, data: string): Retention {
+  const { retention: samples = '', 'retention-rollups': rollups = '', 'retention-bytes': bytes } = texts;
   const rawMs = parseDuration(samples, 'retention');
   const minuteMs = parseDuration(rollups, 'retention-rollups');
   if (rawMs < HOUR_MS) throw invalidArgument('retention', `--retention ${samples} is too short: at least 1h`);
@@ -23,14 +79,31 @@ export function retentionOf(values: Values, directory: string): Retention {
       'retention-rollups',
       `--retention-rollups ${rollups} is shorter than --retention ${samples}: rollups are kept at least as long as samples`,
     );
-  const bytes = values.optional('retention-bytes');
-  const bytesMax = bytes === undefined ? Number.POSITIVE_INFINITY : bytesOf(bytes, directory);
+  const bytesMax = limitOf(bytes, data);
   if (bytesMax < BYTES_MIN)
     throw invalidArgument(
       'retention-bytes',
       `--retention-bytes ${bytes} is too small: write at least 1M, with a unit, such as 20G`,
     );
-  return { rawMs, minuteMs, bytesMax };
+  return { rawMs, minuteMs, bytesMax, diskPercent: bytes?.includes('%') ? Number.parseFloat(bytes) : 0 };
+}
+
+const limitOf = (text: string | undefined, data: string): number =>
+  text === undefined ? Number.POSITIVE_INFINITY : bytesOf(text, historyDirectories(data).directory);
+
+/** The size limit that leaves the most room on this disk. Undefined stands for no limit. */
+export const largestOf = (limits: readonly (string | undefined)[], data: string): string | undefined =>
+  limits.reduce((largest, each) => (limitOf(each, data) > limitOf(largest, data) ? each : largest));
+
+/** Null if the history in a data directory fits into the size limit. */
+export function excessOf(limit: string | undefined, data: string): { bytes: number; bytesMax: number } | null {
+  const { directory } = historyDirectories(data);
+  if (limit === undefined || !existsSync(directory)) return null;
+  const paths = readdirSync(directory, { recursive: true, encoding: 'utf8' });
+  const files = paths.map((path) => lstatSync(join(directory, path), { throwIfNoEntry: false }));
+  const bytes = files.reduce((sum, file) => sum + (file?.isFile() ? file.size : 0), 0);
+  const bytesMax = limitOf(limit, data);
+  return bytes > SLACK * bytesMax ? { bytes, bytesMax } : null;
 }
 
 function bytesOf(text: string, directory: string): number {

@@ -10,6 +10,8 @@ export interface Retention {
   readonly minuteMs: Millis;
   /** The maximum size of all files together. */
   readonly bytesMax: number;
+  /** The share of the disk from which `bytesMax` follows; missing or 0 if it was given as a size. */
+  readonly diskPercent?: number;
 }
 
 /** What retention has left. */

@@ -8,10 +8,13 @@ import { Gaps } from '../services/gaps.tsx';
 import { FailureDemo, Itself, LatestChanges, SitesAndJobs, Tiles } from './boxes.tsx';
 import { FirstSteps } from './first-steps.tsx';
 import { createShownFleet, FleetSummary } from './fleet-summary.tsx';
+import { MessageHold } from './message-hold.tsx';
 import { createOverviewData } from './overview-data.ts';
 import { VerdictCard } from './verdict-card.tsx';
 
 const UPKEEP_EVERY_MS = 30_000;
+/** The hold on messages may end at any moment. */
+const HELD_EVERY_MS = 3_000;
 const GAPS_SHOWN = 3;
 
 function Overview() {
@@ -19,10 +22,11 @@ function Overview() {
   const data = createOverviewData(shown.fleet);
   const upkeep = createPolled(
     () => request('GET /api/v1/upkeep'),
-    () => UPKEEP_EVERY_MS,
+    (last) => (last === undefined || last.holdsMessages ? HELD_EVERY_MS : UPKEEP_EVERY_MS),
   );
   return (
     <div class="overview">
+      <MessageHold upkeep={upkeep} />
       <VerdictCard data={data} />
       <FailureDemo />
       <Tiles data={data} />

@@ -113,6 +113,13 @@ export const lossFindings = ({ missingHistory = [] }: Json<'ClusterStatus'>): Fi
       detail: 'The Cluster page names the times, and says what you can do.',
     }));
 
+export const recoveryFindings = ({ losses = [] }: Json<'Upkeep'>): Finding[] =>
+  losses.map(({ shards, fromMs, toMs }) => ({
+    tone: 'note',
+    text: `Samples of ${count(shards.length, 'shard')} ${fromMs === 0 ? 'up' : `from ${dayAndTime(fromMs)}`} to ${dayAndTime(toMs)} may be lost`,
+    detail: 'A restore or a recovery went on without them. Answers about that time say that they are incomplete.',
+  }));
+
 export function retentionFindings({ retention }: Json<'ClusterStatus'>): Finding[] {
   if (retention === undefined) return [{ tone: 'note', text: 'The broker has no limit, or keeps no history' }];
   const { samplesMs, minutesMs, removedBeforeMs } = retention;

@@ -6,7 +6,8 @@ const ofBackup = { at: 'broker', access: 'admin', params: { id: 'The id of the b
 
 export const upkeep = {
   'GET /api/v1/upkeep': {
-    summary: 'Returns the installed dashboards with their certificates, the scheduled backups, and the last outage.',
+    summary:
+      'Returns the installed dashboards with their certificates, the scheduled backups, the last outage, and what a restore has left.',
     at: 'forwarded',
     access: 'viewer',
     answer: 'Upkeep',
@@ -25,6 +26,12 @@ export const upkeep = {
     at: 'broker',
     access: 'dashboard',
     whyOpen: ONLY_DASHBOARDS,
+    answer: 'Noted',
+  },
+  'DELETE /api/v1/upkeep/message-hold': {
+    summary: 'Confirms that a restored cluster is no trial, so that it sends messages.',
+    at: 'forwarded',
+    access: 'admin',
     answer: 'Noted',
   },
   'PUT /api/v1/upkeep/backups/{id}': {

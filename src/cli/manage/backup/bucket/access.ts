@@ -5,7 +5,7 @@ import { systemAuthorities } from '../../../../actors/transports/outgoing/author
 import { blocksIn } from '../../../../actors/transports/outgoing/trust.ts';
 import { type Bucket, type BucketAccess, openBucket } from '../../../../actors/transports/s3/bucket.ts';
 import { filterValues } from '../../../../core/base/collections.ts';
-import { describeError, invalidArgument } from '../../../../core/base/errors.ts';
+import { describeError, invalidArgument, type VedetteError } from '../../../../core/base/errors.ts';
 import { parseUrl } from '../../../../core/base/net/url.ts';
 import { createRandom } from '../../../../streams/random.ts';
 import { createRealClock } from '../../../../streams/time/real-clock.ts';
@@ -180,3 +180,9 @@ export function bucketAt(place: string, { variables, bundle }: Secrets): Bucket 
   const ca = bundle && [bundle, ...systemAuthorities()].join('\n');
   return openBucket({ ...accessOf(place, variables), ca }, createRealClock(), createRandom(randomName()), warn);
 }
+
+export const passphraseNeedsBucket = (): VedetteError =>
+  invalidArgument(
+    'passphrase-file',
+    '--passphrase-file is only for s3://. A backup in a directory is not encrypted, so none was made. Use a bucket, or leave the flag out',
+  );

@@ -11,6 +11,9 @@ import type { SavedFile } from '../manifest.ts';
 import { type Archive, listKey, listsIn, type Owner, pieceKey, piecesIn, readList, readObject } from './archive.ts';
 import { ADDED_BYTES } from './cipher.ts';
 
+/** Every piece is read within so many days, however large the history is. */
+const TURNS_MAX = 30;
+
 interface LastBackup {
   /** Its history files, by path. Within a cluster, a path always has the same rows. */
   readonly files: ReadonlyMap<string, SavedFile>;
@@ -54,7 +57,7 @@ export async function findStoredPieces(archive: Archive, owner: Owner, nowMs: Mi
     if (modifiedMs >= last.writtenMs) changed.add(name);
   }
   const historyBytes = [...last.files.values()].reduce((sum, { bytes }) => sum + bytes, 0);
-  const turns = Math.max(1, Math.ceil(historyBytes / limits.upkeep.bucket.readBackBytes));
+  const turns = Math.min(Math.max(1, Math.ceil(historyBytes / limits.upkeep.bucket.readBackBytes)), TURNS_MAX);
   // Each day since the last backup has a turn. Otherwise a weekly backup might always read the same pieces.
   const today = Math.floor(nowMs / DAY_MS);
   const days = Math.max(1, today - Math.floor(last.writtenMs / DAY_MS));

@@ -51,6 +51,7 @@ const Retention = z.object({
   samplesMs: z.number(),
   minutesMs: z.number(),
   bytesMax: z.number().describe('The disk space for both; 0 if there is no limit.'),
+  diskPercent: z.number().exactOptional().describe('The share of the disk from which `bytesMax` follows, if any.'),
   bytesUsed: z.number().exactOptional().describe('The size of the files. Missing if there are none.'),
   removedBeforeMs: time.exactOptional().describe('Samples before this time have been removed. Missing if none have.'),
 });

@@ -41,6 +41,11 @@ export const upkeepSchemas = {
       }),
     ),
     lastOutage: z.object({ fromMs: time, toMs: time }).nullable().describe('The last time in which no broker ran.'),
+    holdsMessages: z.boolean().exactOptional().describe('True while a restored cluster sends no messages.'),
+    losses: z
+      .array(z.object({ shards: z.array(z.number()), fromMs: time, toMs: time }))
+      .exactOptional()
+      .describe('The samples that a restore or a recovery went on without. `fromMs` is 0 for all up to `toMs`.'),
     ...completeness,
   }),
 };
