@@ -392,6 +392,23 @@ test('a reboot is quiet, but a container that had failed stays so, and one that 
   assert.equal(problems(), ['blocked failed it cannot start', 'failed failed exit code 3']);
 });
 
+test('a container that was stopped under release 0.4.0 is not expected to return', async () => {
+  const { run, pass, told, stopAgent, startAgent, world, state } = await watchedHost();
+  const web = run('web', { labels: COMPOSE });
+  await pass(300);
+  web.stop();
+  await pass(240);
+  stopAgent();
+  const { savedMs: _, ...saved } = JSON.parse(state.saved);
+  for (const [, { container, history }] of saved.followed) history.interrupted = `${container.startedMs} false`;
+  state.saved = JSON.stringify(saved);
+  world.events = [];
+  state.boot = 'second';
+  await startAgent();
+  await pass(600);
+  assert.equal(told(), []);
+});
+
 test('calm containers spare the disk, and a loss of power does not make an earlier stop a failure', async () => {
   const { run, pass, told, stopAgent, startAgent, world, state } = await watchedHost();
   const web = run('web', { labels: COMPOSE });

@@ -99,11 +99,6 @@ function restore(text: string, boot: string): Saved {
     const saved = JSON.parse(text) as Saved;
     if (!(saved.heardMs >= 0 && saved.followed.every(([, one]) => isFollowed(one)))) throw new TypeError('damaged');
     if (saved.lacks?.every(isObject) === false) throw new TypeError('damaged');
-    // Release 0.4.0 has left this mark on containers that somebody stopped long ago.
-    if (saved.savedMs === undefined)
-      for (const [, { container, history }] of saved.followed)
-        if (container && hasEnded(container) && history.interrupted && failureOf(container, history) === null)
-          Object.assign(history, { excused: history.interrupted, interrupted: '' });
     if (saved.boot === boot) return saved;
     const all = saved.followed.map(([, one]) => one).filter(isKnown);
     const running = new Set(runningAtShutdown(all, saved.savedMs ?? saved.heardMs));

@@ -21,6 +21,7 @@ import type { Clock } from '../../../../streams/time/clock.ts';
 import type { Inspector } from '../../../../streams/charts/inspector.ts';
 import type { CounterFile } from '../host/counter-file.ts';
 import { createProblemLog, LASTING_MS } from '../../../../streams/problem-log.ts';
+import { migrateContainers } from '../../migrations/containers.ts';
 import type { SampleBuilder } from '../../sample-builder.ts';
 import type { FailingThing, Watcher } from '../watcher.ts';
 import { type ContainerLog, type Engine, type EngineStart, FILE_FORMAT } from './engine.ts';
@@ -111,7 +112,7 @@ async function readLastLines({ engine, journalLog }: EnginePorts, container: Con
 
 export function watchEngine(ports: EnginePorts): EngineWatcher {
   const { runtime, engine, file, clock, inspector } = ports;
-  const tracker = createTracker(file.load(FILE_FORMAT), ports.boot, ports.runsUnit);
+  const tracker = createTracker(migrateContainers(file.load(FILE_FORMAT)), ports.boot, ports.runsUnit);
   const report = createProblemLog(`watching the containers of ${runtime}`, ports);
   const made = new WeakMap<Container, Series[]>();
   /** By their labels. */
