@@ -111,7 +111,7 @@ export interface LoadReport {
   readonly isAnnouncing: boolean;
   /** True while it warns of its own clock (actors/broker/checked-clock.ts). */
   readonly doubtsClock: boolean;
-  /** The time by its own count; 0 if it is new, or of an earlier release. */
+  /** The time by its own count; 0 if it is new. */
   readonly countedMs: Millis;
   /** The reason why its storage is degraded; '' if it is ready. */
   readonly storageProblem: string;

@@ -4,7 +4,6 @@ import type { Dispatch } from '../../core/alerts/send/dispatch.ts';
 import type { StoredCheck } from '../../core/features/checks/stored-check.ts';
 import type { Verdict } from '../../core/features/checks/vote.ts';
 import type { ControlChange, ControlState } from '../../core/features/control/control-state.ts';
-import type { Feature } from '../../core/features/control/features.ts';
 import type { BrokerId, Millis } from '../../core/base/ids.ts';
 import type { RecordingRule } from '../../core/alerts/rules/recording-rule.ts';
 import type { TokenHosts } from '../../core/data/cluster/spare-room.ts';
@@ -71,7 +70,6 @@ export interface AlertContext extends AlertsPorts, AlertDocuments {
   readonly list: HostList;
   readonly names: ReturnType<typeof createKnownNames>;
   readonly externalLabels: ExternalLabels;
-  readonly hasFeature: (feature: Feature) => boolean;
   /** True if the control group has a leader, as far as this broker knows. */
   readonly hasLeader: () => boolean;
   readonly isLeading: () => boolean;

@@ -88,12 +88,11 @@ function createOutageAlarms(ports: AlertContext, isOverloadToBlame: () => boolea
 export function createAlerts(ports: AlertsPorts): Alerts {
   const { control, clock } = ports;
   const { state } = control;
-  const hasFeature: AlertContext['hasFeature'] = (feature) => control.features.has(feature);
   const externalLabels = createExternalLabels(ports.promql, clock);
   const stores = openAlertStores({ ...ports, state });
   const knownLabels = lastKnown(externalLabels);
-  const documents = createAlertDocuments(stores, hasFeature, knownLabels);
-  const base = { ...ports, ...documents, state, stores, externalLabels, hasFeature };
+  const documents = createAlertDocuments(stores, (feature) => control.features.has(feature), knownLabels);
+  const base = { ...ports, ...documents, state, stores, externalLabels };
   const readings = createReadings({
     ...base,
     alerts: () => state.alerts,

@@ -265,12 +265,12 @@ test('a search has limits of hosts and bytes, and finds a rare line far from the
   assert.match(texts(large).at(-1) ?? '', /^199 x{3995}…$/);
 });
 
-test('an agent of an older release is named, and so is a broker that does not answer', async () => {
+test('an agent without --logs is named, and so is a broker that does not answer', async () => {
   const cluster = await started();
   startHost(cluster, 'behind-b2');
   await cluster.advance(2_000);
-  const oldAgent = { hostId: 'old', access: 0, isOverdue: false, ask: () => assert.unreachable() as never };
-  const pool = createLocalPool({ ...cluster.broker(FIRST).service, ...logAgentHandlers(() => [oldAgent]) });
+  const bare = { hostId: 'web', access: 0, isOverdue: false, ask: () => assert.unreachable() as never };
+  const pool = createLocalPool({ ...cluster.broker(FIRST).service, ...logAgentHandlers(() => [bare]) });
   const silent = { findLogAgents: () => Promise.reject(new VedetteError('UNAVAILABLE', '')) };
   const directory = {
     self: FIRST,
@@ -280,7 +280,7 @@ test('an agent of an older release is named, and so is a broker that does not an
   };
   assert.equal(reasons(await searcher(cluster, (search) => searchLogs({ directory, pool }, search))('')), [
     'behind-b2: it may report to b2, which does not answer',
-    'old: its agent is of an older release',
+    'web: its agent has no --logs',
   ]);
 });
 

@@ -138,8 +138,7 @@ export const localCaller: Caller = { role: 'local', name: 'this process', hosts:
 const maySeeLogs = ({ role }: Caller): boolean => mayCall(role, 'operator');
 
 /**
- * True if a request for alerts asks for their log lines. Nobody gets them unasked: a dashboard of release 0.2.0 passes on any answer, but
- * no parameter, and a broker on its host may take it for an admin.
+ * True if a request for alerts asks for their log lines. Nobody gets them unasked.
  * @throws VedetteError PERMISSION_DENIED if the caller may not see them.
  */
 export function asksForLogs(query: URLSearchParams, caller: Caller = localCaller): boolean {

@@ -21,7 +21,7 @@ const selectors = z.array(z.string().min(1).max(1000)).max(200);
 const subscribe = z.object({
   op: z.literal('subscribe'),
   id: subscriptionId,
-  /** Dashboards before 0.5.0 ignore `labels`, but refuse the kind `labelled`. */
+  /** Clients of 0.6.0 say `labelled` if they send `labels`. */
   kind: z
     .enum(['rows', 'labelled'])
     .optional()

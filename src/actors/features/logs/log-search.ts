@@ -54,7 +54,7 @@ interface Session {
 }
 
 const { hostsMax, findMs, answerMs, hostBytesMax, answerBytesMax } = limits.logSearch;
-const { LOG_ACCESS_ON, LOG_ACCESS_OFF } = vedette.v1.LogAccess;
+const { LOG_ACCESS_ON } = vedette.v1.LogAccess;
 const PAGE_HOSTS = 1_000;
 const PROBLEMS_MAX = 5;
 
@@ -123,8 +123,7 @@ async function listHosts(own: CallClient, hosts: readonly string[]) {
 function whyNot(session: Session | undefined, state: string | undefined, doubts: readonly string[]): string | null {
   if (state === 'offline' && session?.agent.isOverdue !== false) return 'it is offline';
   if (session?.agent.access === LOG_ACCESS_ON) return null;
-  if (session?.agent.access === LOG_ACCESS_OFF) return 'its agent has no --logs';
-  if (session !== undefined) return 'its agent is of an older release';
+  if (session !== undefined) return 'its agent has no --logs';
   if (state === undefined) return 'there is no such host';
   if (state === 'agentless') return 'it has no agent';
   return doubts.length > 0 ? `it may report to ${doubts.join(', or to ')}` : 'its agent is not connected';

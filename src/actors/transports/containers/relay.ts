@@ -128,7 +128,7 @@ export function askRelay(socket: string, engineSocket: string): Engine {
     async openLog(id, { fromMs, toMs, tail }, signal) {
       const answer = await open(`/log/${id}/${Math.floor(fromMs)}/${Math.floor(toMs)}/${tail}`, signal);
       if (answer.statusCode === 200) return answer;
-      throw unavailable((await text(answer)) || 'its relay is of an older release. Run "vedette install agent" again');
+      throw unavailable((await text(answer)) || `its relay answers with status ${answer.statusCode}`);
     },
     follow: (sinceMs, hear, signal) =>
       follow(`/events/${Math.floor(sinceMs)}`, (json) => hear(json as ContainerEvent), signal),

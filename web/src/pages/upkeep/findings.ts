@@ -53,7 +53,7 @@ export function versionFindings(brokers: readonly BrokerFacts[], upkeep: Json<'U
       return {
         tone: 'note',
         text: 'No version is reported',
-        detail: `${detail} A broker that is down, or older than 0.4.0, reports none.`,
+        detail: `${detail} A broker that is down reports none.`,
       };
     return { tone: version === serverVersion(brokers, upkeep) ? 'ok' : 'warn', text: `vedette ${version}`, detail };
   });

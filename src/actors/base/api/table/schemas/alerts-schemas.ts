@@ -134,13 +134,13 @@ const Alert = z.object({
   deliveries: z
     .array(z.object({ receiver: text, atMs: time }))
     .optional()
-    .describe('The last message to each receiver while the alert fired. Since 0.4.0.'),
+    .describe('The last message to each receiver while the alert fired.'),
   acknowledged: z
     .object({ by: text, atMs: time, note: text.exactOptional(), noteBy: text.exactOptional() })
     .nullable()
     .describe('An acknowledged alert keeps its `state`.'),
   unacknowledged: z.object({ by: text, atMs: time }).exactOptional().describe('The last undo of an acknowledgement.'),
-  worseMs: time.exactOptional().describe('The last time at which it got worse. Since 0.6.0.'),
+  worseMs: time.exactOptional().describe('The last time at which it got worse.'),
   changes: z
     .array(Change)
     .describe('The notable changes on its host when it fired. Programs that use more come first.'),
@@ -178,7 +178,7 @@ const Alert = z.object({
   heldBy: text.describe('The id of the alert that holds this one back, so that it is not sent; or empty.'),
   replacedBy: texts
     .optional()
-    .describe('The rules whose alerts tell the same as this one. Their receivers do not get it. Since 0.3.0.'),
+    .describe('The rules whose alerts tell the same as this one. Their receivers do not get it.'),
   silencedBy: texts.describe('The ids of the silences that select the alert, and are in effect.'),
   why: text,
   service: text.exactOptional().describe('The kind of server that its rule is about, such as `mysql`.'),

@@ -100,7 +100,7 @@ const ClusterStatus = z.object({
       obstacles: z.array(text).describe('The reasons why it does not.'),
     })
     .exactOptional()
-    .describe('The formats that older versions cannot read. Missing in the answers of release 0.1.0.'),
+    .describe('The formats that older versions cannot read.'),
   retention: Retention.exactOptional().describe(
     'Says how long the responding broker keeps samples and one-minute rollups. Missing if it has no limit, or no history.',
   ),
