@@ -58,6 +58,17 @@ function watchOf(config: string | undefined): string {
   }
 }
 
+/** The flags of the installed agent, if a broker is installed beside it. */
+function flagsOnServer({ command }: Service): Values | undefined {
+  if (!installedRoles().includes('agent') || !installedRoles().includes('broker')) return undefined;
+  try {
+    return parseFlags(command, [], {});
+  } catch {
+    // --config may replace a damaged file.
+    return undefined;
+  }
+}
+
 const withToken = (values: Values, token: string): Values => ({
   ...values,
   optional: (name) => (name === 'token' ? token : name === 'token-file' ? undefined : values.optional(name)),
@@ -67,8 +78,8 @@ async function install(role: Role, service: Service, values: Values): Promise<nu
   const onlyPrint = values.switch('print');
   if (!onlyPrint) checkRoot();
   await service.check(values);
-  const isOnServer = role === 'agent' && installedRoles().includes('agent') && installedRoles().includes('broker');
-  if (role === 'agent') await checkAgentToken(values, isOnServer);
+  const before = role === 'agent' ? flagsOnServer(service) : undefined;
+  if (role === 'agent') await checkAgentToken(values, before !== undefined);
   const plan = service.plan(values);
   if (role === 'broker') await warnOfRetention(values, !onlyPrint);
   if (onlyPrint) {
@@ -77,9 +88,7 @@ async function install(role: Role, service: Service, values: Values): Promise<nu
   }
   await service.checkAddresses(values);
   const others = installedRoles().filter((other) => other !== role);
-  const renewal = isOnServer
-    ? await followFlags(parseFlags(service.command, [], {}), values, installedSettings(['broker'])[0])
-    : undefined;
+  const renewal = before && (await followFlags(before, values, installedSettings(['broker'])[0]));
   const token = renewal?.flags['token'];
   await carryOut(role, token ? service.plan(withToken(values, token)) : plan, others, values.switch('keep-stopped'));
   await renewal?.revokeOld();
