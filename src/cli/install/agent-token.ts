@@ -46,7 +46,8 @@ export async function renewAgentToken(
   token: string | null,
   agent: Values,
 ): Promise<Renewal> {
-  const [old, wanted] = [tokens.find(({ id }) => id === idIn(token ?? '')), rightsOf(agent)];
+  const old = tokens.find(({ id }) => id === idIn(token ?? ''));
+  const wanted = rightsOf(agent);
   if (old !== undefined && !isOutdated(old, wanted)) return KEPT;
   return {
     flags: { token: await createToken(ask, 'agent', NAME_START + agent.text('host-id'), wanted) },

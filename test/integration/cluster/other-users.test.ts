@@ -20,10 +20,15 @@ import { until } from '../../support/until.ts';
 import { startVedette, type VedetteProcess } from '../../support/vedette-process.ts';
 
 const test = suite('other users');
-const [STRANGER, COLLEAGUE] = [61_001, 61_002];
+const STRANGER = 61_001;
+const COLLEAGUE = 61_002;
 const REFUSAL = /serves only the user who started it, not the user 61001\..*--allow-user 61001.*proxy.*--public-host/;
 const base = await freePortBase(6);
-const [dashboard, grpc, broker, published, open] = [base + 1, base + 2, base + 4, base + 5, base + 6];
+const dashboard = base + 1;
+const grpc = base + 2;
+const broker = base + 4;
+const published = base + 5;
+const open = base + 6;
 const processes: VedetteProcess[] = [];
 const stops: (() => void)[] = [];
 
@@ -116,7 +121,8 @@ test('another user cannot pose as a broker, from any address of this host', asyn
 
 test('another user gets in with a token, and has its role', async () => {
   const { token } = JSON.parse((await change(broker)).text) as { token: string };
-  const [port, headers] = [await as(STRANGER, dashboard), { Authorization: `Bearer ${token}` }];
+  const port = await as(STRANGER, dashboard);
+  const headers = { Authorization: `Bearer ${token}` };
   assert.equal([(await read(port, headers)).status, (await change(port, headers)).status], [200, 403]);
 });
 

@@ -607,7 +607,8 @@ test('an agent is not installed with a name or with checks that its token does n
 });
 
 test('doctor names the tokens that can do more than serve their hosts', async () => {
-  const [wide, bound] = [await create({ role: 'agent', name: 'fleet' }), await hostToken('app-4', {}, true)];
+  const wide = await create({ role: 'agent', name: 'fleet' });
+  const bound = await hostToken('app-4', {}, true);
   const doctor = startVedette('doctor', '--brokers', grpc, '--certs', directory, '--data', data);
   await doctor.closed;
   assert.match(
