@@ -49,8 +49,10 @@ export async function renewAgentToken(
   const old = tokens.find(({ id }) => id === idIn(token ?? ''));
   const wanted = rightsOf(agent);
   if (old !== undefined && !isOutdated(old, wanted)) return KEPT;
+  const name = agent.text('host-id');
   return {
-    flags: { token: await createToken(ask, 'agent', NAME_START + agent.text('host-id'), wanted) },
+    // The token serves only this name, so the agent must keep it if the hostname changes.
+    flags: { 'host-id': name, token: await createToken(ask, 'agent', NAME_START + name, wanted) },
     async revokeOld() {
       if (old !== undefined) await ask('DELETE /api/v1/tokens/{id}', { params: { id: old.id } });
     },

@@ -69,8 +69,10 @@ function flagsOnServer({ command }: Service): Values | undefined {
   }
 }
 
+/** The new token is bound to the agent's name, so that name is stored like a given one. */
 const withToken = (values: Values, token: string): Values => ({
   ...values,
+  isSet: (name) => name === 'host-id' || values.isSet(name),
   optional: (name) => (name === 'token' ? token : name === 'token-file' ? undefined : values.optional(name)),
 });
 

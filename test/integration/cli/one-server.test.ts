@@ -175,6 +175,7 @@ test("the token of the server's agent is bound to it, and follows its flags", as
     certs: one.certs,
     grpc: one.grpc,
   });
+  assert.is(renewal.flags['host-id'], 'server-1', 'the name must outlast a change of the hostname');
   await one.install('agent', { ...flags, ...renewal.flags });
   await renewal.revokeOld();
   assert.equal(
