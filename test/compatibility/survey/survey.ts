@@ -132,10 +132,7 @@ export async function survey(checkout: string): Promise<Names> {
 
     await surveyAcceptances(up, address(1), broker, calls, (commands) => surveyJsonOutput(client, names, commands));
     await surveyAdministration(calls, address);
-    await surveyJsonOutput(client, names, {
-      'cluster add': ['new-2', '--grpc', address(5), '--zone', 'a'],
-      'cluster remove': ['new-2', '--no-wait'],
-    });
+    await surveyJsonOutput(client, names, memberCommands(address(5)));
     await calls.dashboard('POST /login', new URLSearchParams({ token: '' }));
   } finally {
     await up.stop();
@@ -146,6 +143,11 @@ export async function survey(checkout: string): Promise<Names> {
   await surveyJsonOutput(program, names, { 'cluster recover': ['--data', join(work, 'backup'), '--id', 'broker-1'] });
   return names;
 }
+
+const memberCommands = (grpc: string): Commands => ({
+  'cluster add': ['new-2', '--grpc', grpc, '--zone', 'a'],
+  'cluster remove': ['new-2', '--no-wait'],
+});
 
 /** The first scrape adds the label `job` to the host, and so to many answers. */
 async function hasJob(broker: string): Promise<boolean> {
