@@ -7,6 +7,7 @@ broker:
   - advertise-http
   - certs
   - insecure
+  - allow-user
   - public-host
   - data
   - peers
@@ -90,6 +91,7 @@ dashboard:
   - token
   - token-file
   - insecure
+  - allow-user
   - listen
   - public-host
   - domain
