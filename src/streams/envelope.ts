@@ -117,8 +117,6 @@ export interface LoadReport {
   readonly storageProblem: string;
   /** Missing if it has all its history. */
   readonly historyGaps?: HistoryGaps;
-  /** The Parquet files that wait for their conversion to blocks. Missing if there are none. */
-  readonly unconvertedFiles?: number;
 }
 
 /** Agents that report under one host's id at the same time. */

@@ -17,7 +17,7 @@ export const LOAD = { metric: 'load', labels: { cpu: '1' }, unit: '1', kind: 'ga
 /** The time of each part, and its samples: one a second of the host `agent`, and one every 15 seconds of `exporter`. */
 export const PART = { ms: 90_000, dense: 90, lasting: 6, samples: 96 };
 
-export const engine = createEngine({
+const engine = createEngine({
   disk: createNodeDisk(),
   tools: blockTools,
 });

@@ -224,7 +224,6 @@ test('hellos, refusals, requests, responses and host heartbeats are the same aft
         doubtsClock: true,
         countedMs: 1_700_000_000_000.5,
         historyGaps: { missingFiles: 1, acceptedFiles: 2, copyingShards: 3, fromMs: 1.7e12, toMs: 1.8e12 },
-        unconvertedFiles: 4,
         storageProblem: 'Redis is catching up',
       },
     },

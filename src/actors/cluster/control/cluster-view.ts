@@ -42,7 +42,7 @@ export interface ClusterViewPorts {
   readonly historyStatus: () => HistoryStatus;
 }
 
-export type HistoryStatus = Pick<ClusterStatus, 'missingHistory' | 'convertingHistory'>;
+export type HistoryStatus = Pick<ClusterStatus, 'missingHistory'>;
 
 const EVENTS_SHOWN = 20;
 

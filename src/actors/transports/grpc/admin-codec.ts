@@ -112,15 +112,10 @@ function movingToProto({ to, from, fetching }: ShardMove): vedette.v1.IShardMove
 /** Converts gRPC responses to the JSON of the HTTP API. */
 export function statusFromProto(status: vedette.v1.ClusterStatus): ClusterStatus {
   const missingHistory = status.missingHistory.map((gaps) => ({ broker: gaps.broker ?? '', ...gapsFrom(gaps) }));
-  const convertingHistory = status.convertingHistory.map(({ broker, filesLeft }) => ({
-    broker: broker ?? '',
-    filesLeft: filesLeft ?? 0,
-  }));
   return {
     clusterId: status.clusterId || null,
     ...(status.fullDisks.length === 0 ? {} : { fullDisks: status.fullDisks }),
     ...(missingHistory.length === 0 ? {} : { missingHistory }),
-    ...(convertingHistory.length === 0 ? {} : { convertingHistory }),
     term: status.term,
     leader: status.leader || null,
     brokers: status.brokers.map(brokerFromProto),

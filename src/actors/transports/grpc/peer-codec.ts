@@ -145,7 +145,6 @@ export function decodePeerMessage(
           countedMs: load.countedMs ?? 0,
           storageProblem: load.storageProblem ?? '',
           ...(load.historyGaps && { historyGaps: gapsFrom(load.historyGaps) }),
-          ...(load.unconvertedFiles ? { unconvertedFiles: load.unconvertedFiles } : {}),
         },
       }),
     };

@@ -2,7 +2,7 @@
 import type { ClusterStatus, ConfigAnswer, NodeStatus } from '../../../actors/base/api/admin-service.ts';
 import { configKeys } from '../../../actors/cluster/control/cluster-config.ts';
 import { expiryText } from '../../../actors/transports/certificates.ts';
-import { filesText, gapsTexts, isComplete } from '../../../core/data/history/gaps.ts';
+import { gapsTexts, isComplete } from '../../../core/data/history/gaps.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { shortList } from '../../../core/base/text/units.ts';
 import { overloadText } from '../../common/print/overload-text.ts';
@@ -36,7 +36,7 @@ export function statusScreen(status: ClusterStatus): string {
     cell(zone || '–'),
   ]);
   const titles = ['broker', 'link', 'control', 'membership', 'leads', 'replicas', 'gRPC', 'HTTP', 'zone'];
-  return `${head}\n\n${table(titles, rows)}\n${shardsLine(shards)}${overloadLine(status)}${clocksLine(status)}${movesLine(shards)}${fullDisksLine(status)}${repairLines(brokers)}${historyLines(status)}${conversionLines(status)}${formatsLine(status)}${expiryLine(status)}`;
+  return `${head}\n\n${table(titles, rows)}\n${shardsLine(shards)}${overloadLine(status)}${clocksLine(status)}${movesLine(shards)}${fullDisksLine(status)}${repairLines(brokers)}${historyLines(status)}${formatsLine(status)}${expiryLine(status)}`;
 }
 
 function clocksLine({ doubtedClocks = [] }: ClusterStatus): string {
@@ -69,12 +69,6 @@ function historyLines({ missingHistory = [] }: ClusterStatus): string {
     .flatMap((gaps) =>
       gapsTexts(gaps.broker, gaps).map((text) => paint(isComplete(gaps) ? 'dim' : 'yellow', `${text}\n`)),
     )
-    .join('');
-}
-
-function conversionLines({ convertingHistory = [] }: ClusterStatus): string {
-  return convertingHistory
-    .map(({ broker, filesLeft }) => `${broker} has ${filesText(filesLeft)} left to convert to blocks\n`)
     .join('');
 }
 

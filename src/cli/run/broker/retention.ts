@@ -1,7 +1,9 @@
 // Decides how much history a broker keeps. Only a flag shortens what it has kept before.
 import { existsSync, lstatSync, readdirSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { diskSizeSync } from '../../../actors/base/stores/disk/disk-size.ts';
+import { createNodeDisk } from '../../../actors/base/stores/disk/node-disk.ts';
+import { waitingFiles } from '../../../actors/storage/history/parquet/old-files.ts';
 import { historyDirectories } from '../../../actors/storage/history/files/shard-files.ts';
 import type { Retention } from '../../../core/data/history/retention.ts';
 import { invalidArgument } from '../../../core/base/errors.ts';
@@ -100,7 +102,10 @@ export function excessOf(limit: string | undefined, data: string): { bytes: numb
   const { directory } = historyDirectories(data);
   if (limit === undefined || !existsSync(directory)) return null;
   const paths = readdirSync(directory, { recursive: true, encoding: 'utf8' });
-  const files = paths.map((path) => lstatSync(join(directory, path), { throwIfNoEntry: false }));
+  const waiting = new Set(waitingFiles(createNodeDisk(), data).map(({ name }) => name));
+  // The limit does not count the Parquet files that stay after their conversion.
+  const counted = paths.filter((path) => !path.endsWith('.parquet') || waiting.has(basename(path)));
+  const files = counted.map((path) => lstatSync(join(directory, path), { throwIfNoEntry: false }));
   const bytes = files.reduce((sum, file) => sum + (file?.isFile() ? file.size : 0), 0);
   const bytesMax = limitOf(limit, data);
   return bytes > SLACK * bytesMax ? { bytes, bytesMax } : null;

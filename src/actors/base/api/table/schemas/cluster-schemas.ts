@@ -91,7 +91,7 @@ const ClusterStatus = z.object({
   convertingHistory: z
     .array(z.object({ broker: text, filesLeft: count.describe('Parquet files that wait for their conversion.') }))
     .exactOptional()
-    .describe('The brokers that convert their history to blocks. Missing if there are none.'),
+    .describe('Always missing: a broker converts its history before it listens.'),
   ringVersion: count.describe('The version of the layout: which broker has which shards.'),
   formats: z
     .object({
