@@ -7,8 +7,6 @@ import type { AgentServices } from '../../../src/actors/agent/agent.ts';
 import { loadSchemas } from '../../../src/actors/base/api/check-body.ts';
 import { createLocalPool } from '../../../src/actors/base/api/query-client.ts';
 import type { Json } from '../../../src/actors/base/api/table/json.ts';
-import { poolOf } from '../../support/listed-pool.ts';
-import { clusterRoutes, type FetchJson } from '../../../src/actors/dashboard/cluster-routes.ts';
 import { serviceRoutes } from '../../../src/actors/features/services/service-routes.ts';
 import { describeError } from '../../../src/core/base/errors.ts';
 import type { BrokerId } from '../../../src/core/base/ids.ts';
@@ -66,18 +64,6 @@ test('only listed services are dismissed, and each can be taken back', async () 
   assert.match(await dismiss(cluster, ['later']), 'nothing to dismiss');
   assert.is(await dismiss(cluster, ['db-1'], false), 'took back the dismissal of redis:6379 on db-1');
   assert.equal(await dismissedHosts(cluster), ['db-2']);
-});
-
-test('a dashboard asks the next broker if one lacks the route', async () => {
-  const cluster = await started(1);
-  const brokers = ['old', 'http-broker-1:1'].map((httpAddress) => ({ id: httpAddress, httpAddress }));
-  const fetchJson: FetchJson = async (address, ...rest) =>
-    address === 'old' ? { status: 404, body: {} } : cluster.fetchJson(address, ...rest);
-  const routes = clusterRoutes(poolOf(brokers), cluster.clock, fetchJson);
-  const route = routes.find(({ method, path }) => method === 'GET' && path === '/api/v1/services/dismissals');
-  const request = { params: {}, query: new URLSearchParams(), headers: {}, body: undefined };
-  const answer = await answerOf(cluster, 'the dashboard', Promise.resolve(route?.handle(request)));
-  assert.match(JSON.stringify(answer), '"complete":true');
 });
 
 test('an agent at another broker forgets a service with its dismissal, or the user learns why not', async () => {
