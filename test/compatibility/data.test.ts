@@ -11,6 +11,7 @@ import { strict as assert } from 'node:assert';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
+import { tempDirectory } from '../support/temp.ts';
 import { HERE, type Program, RELEASES, run, THIS_CHECKOUT } from './program.ts';
 import { report } from './report.ts';
 import { acceptedDocumentsOf } from './stored/accepted.ts';
@@ -179,6 +180,15 @@ for (const [index, release] of RELEASES.entries()) {
     assert.deepEqual(promised.missingIn(found), []);
   });
 }
+
+test('a backup that this version makes of a history in Parquet is restored', async () => {
+  const backup = join(tempDirectory('saved'), 'backup');
+  const program = stage.at(THIS_CHECKOUT, NOW);
+  await run(program, 'backup', backup, '--data', stage.unpack(join(HERE, '0.3.0/broker.tar.gz')));
+  const broker = await stage.restoreBroker(program, backup);
+  const metrics = await (await fetch(new URL('/metrics', broker.api))).text().finally(() => broker.stop());
+  assert.match(metrics, /^vedette_history_complete 1$/m);
+});
 
 test('--hold-formats refuses the directory of 0.1.0, and changes no file', async () => {
   const data = stage.unpack(join(HERE, '0.1.0/broker.tar.gz'));

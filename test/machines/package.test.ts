@@ -65,7 +65,7 @@ const textsOfAlerts = async () =>
 const stateOfCheck = async (name: string) => (await get<Json<'Check'>>(shop, `/api/v1/checks/${name}`))?.state;
 /** All flags but the addresses and the tokens, and the authority and the certificates that browsers get. */
 const settingsOf = (server: SystemdMachine) =>
-  server.run(`cd /etc/vedette; grep -vE '^(peers|shards|replicas|advertise|advertise-http|token):' *.yaml | sort
+  server.run(`cd /etc/vedette; grep -vE '^(peers|shards|replicas|advertise|advertise-http|token|host-id):' *.yaml | sort
 sha256sum certs/ca.* certs/dashboard.* /var/lib/vedette/dashboard/acme/*/*; stat -c '%n %a %G' *.txt certs/*`);
 let token = '';
 

@@ -6,8 +6,9 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readIdentity } from '../../../src/actors/base/stores/identity.ts';
 import { createNodeDisk } from '../../../src/actors/base/stores/disk/node-disk.ts';
-import { checkedBackup, type SavedFile } from '../../../src/cli/manage/backup/manifest.ts';
-import { rebuild, type Rebuilt } from '../../../src/cli/manage/backup/rebuild.ts';
+import { type Backup, checkedBackup, type SavedFile } from '../../../src/cli/manage/backup/manifest.ts';
+import { newestFirst, rebuild, type Rebuilt } from '../../../src/cli/manage/backup/rebuild.ts';
+import { forThisHost } from '../../../src/cli/manage/backup/settings.ts';
 import { copyFiles } from '../../../src/cli/manage/backup/sources.ts';
 import { parseBrokerId } from '../../../src/core/base/ids.ts';
 import { failureOf } from '../../support/memory-bucket.ts';
@@ -42,6 +43,19 @@ test('a history that is ahead of its log is refused, because it would skip new s
   const name = '900-999.20261201T130000Z-20261201T140000Z.00000000.block';
   const later = [0, 1].map((shard) => ({ path: `history/blocks/minute/shard-${shard}/${name}`, bytes: 0, sha256: '' }));
   assert.match(await failureOf(restore('0.4.0', 'b1', later)), /the log of shard-\d .* is not whole/);
+});
+
+test('the newest backup comes first, whatever the order of the command', () => {
+  const times = { old: '2027-01-01T03:00:00Z', b1: '2027-01-08T03:00:00Z', b2: '2027-01-08T03:01:00Z' };
+  const backups = Object.entries(times).map(([place, savedAt]) => ({ place, savedAt }) as Backup);
+  assert.equal(
+    newestFirst(backups).map(({ place }) => place),
+    ['b1', 'b2', 'old'],
+  );
+});
+
+test("the agent of a trial does not take the name of the real server's agent", () => {
+  assert.equal(forThisHost({ 'host-id': 'shop', watch: 'basic' }), { watch: 'basic' });
 });
 
 test.run();

@@ -19,6 +19,7 @@ import type { BrokerLog, LogEntry, LogWrite } from '../../../actors/base/stores/
 import { MESSAGES_NOTE } from '../../../actors/features/upkeep/message-hold.ts';
 import { createControlState, encodeControlEntry } from '../../../core/features/control/control-state.ts';
 import { lossesOf } from '../../../core/features/upkeep/recovery.ts';
+import { asBlockName } from '../../../core/migrations/parquet-names.ts';
 import { shortList } from '../../../core/base/text/units.ts';
 import { VedetteError } from '../../../core/base/errors.ts';
 import { parseHistoryFile } from '../../../core/data/history/files.ts';
@@ -68,6 +69,13 @@ const isOfBroker = (path: string): boolean =>
 
 const hasLaterHistory = ({ files }: Backup, { group, index }: SoleVoter): boolean =>
   files.some(({ path }) => groupOf(path) === group && (parseHistoryFile(basename(path))?.last ?? 0) > index);
+
+/** Sorts backups for `rebuild`. The newest ones keep their order, so that a user can choose among those of one moment. */
+export function newestFirst(backups: readonly Backup[]): Backup[] {
+  const togetherFromMs = Math.max(...backups.map(({ savedAt }) => Date.parse(savedAt))) - TOGETHER_MS;
+  const timeOf = ({ savedAt }: Backup) => Math.min(Date.parse(savedAt), togetherFromMs);
+  return backups.toSorted((a, b) => timeOf(b) - timeOf(a));
+}
 
 export async function rebuild(order: Rebuild): Promise<Rebuilt> {
   const { backups, identity, self, members, target, copyFiles } = order;
@@ -164,7 +172,11 @@ async function writeGroups(order: Rebuild, first: OpenCopy, write: Write): Promi
 /** The history files of a group that were damaged or lost when it was saved, unless an admin had accepted that. */
 function lostFiles({ files }: Backup, group: GroupId): string[] {
   const paths = files.flatMap(({ path }) => (groupOf(path) === group ? path : []));
-  return paths.filter((path) => path.endsWith('.damaged') && !paths.includes(path.replace(/damaged$/, 'accepted')));
+  // A Parquet file that waits for its conversion has the marker of a missing block, too.
+  const markerOf = (path: string) => `${asBlockName(path).replace(/^history\//, 'history/blocks/')}.damaged`;
+  const waiting = new Set(paths.filter((path) => path.endsWith('.parquet')).map(markerOf));
+  const isAccepted = (path: string) => paths.includes(path.replace(/damaged$/, 'accepted'));
+  return paths.filter((path) => path.endsWith('.damaged') && !waiting.has(path) && !isAccepted(path));
 }
 
 /** @throws VedetteError DATA_LOSS */

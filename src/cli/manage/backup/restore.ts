@@ -19,7 +19,7 @@ import { brokerDataOf, installedBroker } from '../../install/installed.ts';
 import { dataDirectoryOf } from '../../install/unit.ts';
 import { bucketFlags } from './bucket/access.ts';
 import type { Backup } from './manifest.ts';
-import { type Rebuild, rebuild, type Rebuilt } from './rebuild.ts';
+import { newestFirst, type Rebuild, rebuild, type Rebuilt } from './rebuild.ts';
 import { restoreRetention, retentionLine } from './restored-retention.ts';
 import { checkNoOtherServer, restoreSettings, SETTINGS_FILE } from './settings.ts';
 import { backupsOf, copyFiles, extractFile, printBackups } from './sources.ts';
@@ -67,7 +67,7 @@ async function runRestore(values: Values): Promise<number> {
   if (values.isSet('extract')) return extractFile(values);
   if (values.isSet(values.isSet('id') ? 'grpc' : 'peers'))
     throw invalidArgument('id', 'use --grpc for a single broker, or --id with --peers for one of several');
-  const backups = (await backupsOf(values)) as [Backup, ...Backup[]];
+  const backups = newestFirst(await backupsOf(values)) as [Backup, ...Backup[]];
   const [first] = backups;
   const foreign = backups.find(({ cluster }) => cluster !== first.cluster);
   if (foreign !== undefined)

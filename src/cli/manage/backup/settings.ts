@@ -35,8 +35,16 @@ export function saveSettings(backup: string): string[] {
   });
 }
 
-/** Leaves out the addresses that only the old server has. */
-function forThisHost({ advertise: _grpc, 'advertise-http': _http, ...flags }: Settings): Settings {
+/**
+ * Leaves out the addresses that only the old server has, and the name of its agent. Under that name, the agent of a trial would end the
+ * hold on messages.
+ */
+export function forThisHost({
+  advertise: _grpc,
+  'advertise-http': _http,
+  'host-id': _id,
+  ...flags
+}: Settings): Settings {
   const moved = LISTEN_FLAGS.flatMap((flag) => {
     const address = flags[flag];
     if (address === undefined) return [];
