@@ -8,10 +8,13 @@ import { FileListStore } from '../../actors/storage/history/files/file-list.ts';
 import { type ListedShard, listFiles } from '../../actors/storage/history/files/listed-files.ts';
 import { historyDirectories } from '../../actors/storage/history/files/shard-files.ts';
 import { cached } from '../../core/base/cached.ts';
-import type { ShardId } from '../../core/base/ids.ts';
+import { groupBy } from '../../core/base/collections.ts';
+import type { Millis, ShardId } from '../../core/base/ids.ts';
+import { objectOf, tryJson } from '../../core/base/text/loose-json.ts';
 import { lossText, shardsText } from '../../core/features/upkeep/recovery.ts';
 import { invalidArgument, VedetteError } from '../../core/base/errors.ts';
 import { installedBroker } from '../install/installed.ts';
+import { readTextFile } from './files/read-file.ts';
 import type { Flags, Values } from './flags.ts';
 import { holdingsIn } from './local-holdings.ts';
 import { hint } from './process/process.ts';
@@ -33,7 +36,7 @@ export const historyFlags: Flags = {
 export interface LocalHistory {
   /** The data directories of brokers of one cluster. */
   readonly directories: readonly [string, ...string[]];
-  /** False if shards are left out, or if the cluster has accepted a loss. */
+  /** False if shards are left out or end early, or if the cluster has accepted a loss. */
   readonly isWhole: boolean;
   /** The files of each shard, from one of the brokers that have it. */
   list(): ListedShard[];
@@ -73,18 +76,46 @@ function wholeShards(disk: Disk, data: string, listed: readonly ListedShard[]): 
 
 const allShards = (identity: Identity | null): ShardId[] => [...Array(identity?.founding.shards ?? 0).keys()];
 
+/** The history of one shard in one directory. */
+interface Copy {
+  readonly shard: ShardId;
+  readonly data: string;
+  /** The number of damaged or lost files. */
+  readonly missing: number;
+  /** The time of the newest row in its files. */
+  readonly newestMs: Millis;
+  /** The time of the backup. Infinite for the directory of a broker. */
+  readonly savedMs: Millis;
+}
+
+function copiesIn(disk: Disk, data: string): Copy[] {
+  const listed = listFiles(disk, data);
+  const manifest = `${data}/backup.json`;
+  const { savedAt } = objectOf(disk.exists(manifest) ? tryJson(readTextFile(manifest)) : null);
+  const savedMs = typeof savedAt === 'string' ? Date.parse(savedAt) : Number.POSITIVE_INFINITY;
+  return wholeShards(disk, data, listed).map((shard) => {
+    const levels = listed.filter((files) => files.shard === shard).flatMap(({ raw, minute }) => [raw, minute]);
+    const newestMs = levels.flatMap(({ files }) => files).reduce((last, { toMs }) => Math.max(last, toMs), 0);
+    return { shard, data, missing: levels.flatMap(({ missing }) => missing).length, newestMs, savedMs };
+  });
+}
+
+/** Chooses a copy of each shard. A backup is behind if some other directory has rows that came after it. */
+function bestCopies(copies: readonly Copy[]): Map<ShardId, Copy & { readonly isBehind: boolean }> {
+  const newestElsewhere = (data: string) => Math.max(...copies.map((copy) => (copy.data === data ? 0 : copy.newestMs)));
+  const ranked = copies
+    .map((copy) => ({ ...copy, isBehind: copy.savedMs < newestElsewhere(copy.data) }))
+    .sort((a, b) => Number(a.isBehind) - Number(b.isBehind) || a.missing - b.missing || b.newestMs - a.newestMs);
+  const best = new Map<ShardId, (typeof ranked)[number]>();
+  for (const copy of ranked) cached(best, copy.shard, () => copy);
+  return best;
+}
+
 /** Says what the history lacks. @throws VedetteError if a shard is in none of the directories, unless --partial is given. */
 export function findHistory(disk: Disk, values: Values): LocalHistory {
   const directories = directoriesOf(disk, values);
-  const copies = directories.flatMap((data) => {
-    const listed = listFiles(disk, data);
-    const missingIn = ({ raw, minute }: ListedShard) => raw.missing.length + minute.missing.length;
-    const missing = new Map(listed.map((files) => [files.shard, missingIn(files)]));
-    return wholeShards(disk, data, listed).map((shard) => ({ shard, data, missing: missing.get(shard) ?? 0 }));
-  });
-  const sources = new Map<ShardId, string>();
-  for (const { shard, data } of copies.sort((a, b) => a.missing - b.missing)) cached(sources, shard, () => data);
-  const used = [...new Set(sources.values())];
+  const sources = bestCopies(directories.flatMap((data) => copiesIn(disk, data)));
+  const used = [...new Set(Array.from(sources.values(), ({ data }) => data))];
   if (directories.length > 1 && used.length > 0) hint(`reading ${used.join(', ')}`);
 
   const lacks = allShards(readIdentity(disk, directories[0])).filter((shard) => !sources.has(shard));
@@ -96,12 +127,17 @@ export function findHistory(disk: Disk, values: Values): LocalHistory {
   if (lacks.length > 0) hint(`the rows of ${shardsText(lacks)} are left out`);
   const losses = new Map(directories.flatMap((data) => Object.entries(holdingsIn(data).losses)));
   for (const loss of losses.values()) hint(`the result is incomplete: ${lossText(loss)}`);
+  const behind = [...sources.values()].filter(({ isBehind }) => isBehind);
+  for (const [data, copies] of groupBy(behind, (copy) => copy.data)) {
+    const shards = shardsText(copies.map(({ shard }) => shard));
+    hint(`the result is incomplete: the backup ${data} is older than the rows of other shards, so ${shards} end early`);
+  }
   return {
     directories,
-    isWhole: lacks.length + losses.size === 0,
+    isWhole: lacks.length + losses.size + behind.length === 0,
     list: () =>
       used
-        .flatMap((data) => listFiles(disk, data).filter(({ shard }) => sources.get(shard) === data))
+        .flatMap((data) => listFiles(disk, data).filter(({ shard }) => sources.get(shard)?.data === data))
         .sort((a, b) => a.shard - b.shard),
   };
 }

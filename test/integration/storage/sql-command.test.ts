@@ -15,8 +15,8 @@ import { startVedette } from '../../support/vedette-process.ts';
 
 const test = suite('vedette sql');
 
-async function sql(data: string, query: string): Promise<string> {
-  const { child, output } = startVedette('sql', '--data', data, '--json', query);
+async function sql(data: string, query: string, ...flags: string[]): Promise<string> {
+  const { child, output } = startVedette('sql', '--data', data, ...flags, '--json', query);
   await new Promise((resolve) => child.once('close', resolve));
   return output();
 }
@@ -61,6 +61,15 @@ test('gives the same rows and types from Parquet, from a half converted history 
   await storeParts(openHistory(fresh), 1, 3);
   await addParquet(fresh);
   assert.is(await sql(fresh, query), expected);
+});
+
+test('reads the newer of two copies of a shard, in whichever order they are named', async () => {
+  const [older, newer] = [tempDirectory('sql-older'), tempDirectory('sql-newer')];
+  await storeParts(openHistory(older), 1, 1);
+  await storeParts(openHistory(newer), 1, 3);
+  const count = 'select count(*) as n from samples';
+  for (const answer of [await sql(older, count, '--data', newer), await sql(newer, count, '--data', older)])
+    assert.match(answer, `{"n":${3 * PART.samples}}`);
 });
 
 test('leaves out a damaged Parquet file, and says so', async () => {
