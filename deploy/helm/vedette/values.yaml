@@ -18,7 +18,8 @@ broker:
     className: ""
   flags:
     memory: 512M
-    retention-bytes: 50%
+    # To change the limit, set retention-bytes. Brokers remember that, also if a later upgrade leaves it out.
+    default-retention-bytes: 50%
   # A memory limit should be 1.5 GB above `flags.memory`.
   resources:
     requests: { cpu: 100m, memory: 512Mi }

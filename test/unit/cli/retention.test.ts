@@ -47,6 +47,14 @@ test('without flags, the stored times and the stored size hold', () => {
   assert.equal([kept(), warnings, open], [flagsText(LONG), [], []]);
 });
 
+test("the Helm chart's default size counts only until another one is given or stored", () => {
+  const chart = '--default-retention-bytes=50%';
+  assert.match(choose(null, chart).kept(), '--retention-bytes 50%');
+  assert.match(choose(null, chart, '--retention-bytes=90%').kept(), '--retention-bytes 90%');
+  assert.match(choose(null, chart).kept({ ...USUAL, 'retention-bytes': '90%' }), '--retention-bytes 90%');
+  assert.match(choose(dataWith(JSON.stringify(LONG)), chart).kept(), '--retention-bytes 20G');
+});
+
 test('a flag shortens only its own part, also if it has the value of the default', () => {
   const { kept, warnings } = choose(dataWith(JSON.stringify(LONG)), '--retention=7d');
   assert.is(kept(), flagsText({ ...LONG, retention: '7d' }));

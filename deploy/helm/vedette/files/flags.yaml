@@ -22,6 +22,7 @@ broker:
   - retention
   - retention-rollups
   - retention-bytes
+  - default-retention-bytes
   - parquet
   - hold-formats
   - storage

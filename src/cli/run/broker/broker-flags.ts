@@ -67,6 +67,10 @@ export const brokerFlags: Command['flags'] = {
     value: 'SIZE',
     help: 'disk space for both, such as 20G, or 50% of the disk; the oldest samples go first. It is remembered, and 100% lifts it',
   },
+  'default-retention-bytes': {
+    value: 'SIZE',
+    help: 'the --retention-bytes of a broker that is given none, and has stored none',
+  },
   parquet: parquetFlag,
   'hold-formats': {
     help: 'keep the cluster from turning on new formats, so that you can return to the older version',

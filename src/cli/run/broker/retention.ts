@@ -41,7 +41,8 @@ export interface RetentionChoice {
 export function chooseRetention(values: Values, data: string, isKnown: boolean): RetentionChoice {
   const last = isKnown ? (lastRetention(data) ?? guessRetention(values, data)) : null;
   const open = (last?.open ?? RETENTION_FLAGS).filter((flag) => !values.isSet(flag));
-  const own = textsFrom((flag) => (values.isSet(flag) ? undefined : last?.texts[flag]) ?? values.optional(flag));
+  const defaultOf = (flag: RetentionFlag) => values.optional(flag === 'retention-bytes' ? `default-${flag}` : flag);
+  const own = textsFrom((flag) => (values.isSet(flag) ? values.text(flag) : (last?.texts[flag] ?? defaultOf(flag))));
   retentionOf(own, data);
 
   function withAnswers(answers: readonly RetentionTexts[]) {
