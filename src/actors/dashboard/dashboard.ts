@@ -3,6 +3,7 @@
 //   browser ◀─ WebSocket ─ session ─ subscription ─▶ shared stream ─▶ one broker's stream, resumed at another by cursor
 //   browser ◀─ REST ─ routes ─▶ any broker that answers
 import type { Observable } from 'rxjs';
+import { consume } from '../../streams/channel.ts';
 import type { Random } from '../../streams/random.ts';
 import type { Route } from '../base/api/http-route.ts';
 import type { MonitorClient } from '../base/api/monitor-client.ts';
@@ -65,7 +66,7 @@ export function createDashboard(ports: DashboardPorts): Dashboard {
   let subscriptionNumber = 0;
   let pushed = 0;
 
-  const connectionSubscription = ports.connections.subscribe((connection) => {
+  const connectionSubscription = consume(ports.connections, (connection) => {
     const session = serveBrowser({
       connection,
       pool,

@@ -35,6 +35,7 @@ import { invalidArgument } from '../../core/base/errors.ts';
 import { parseAddress, parseAddresses, parseHostNames, splitAddress } from '../../core/base/text/units.ts';
 import type { DashboardReport } from '../../core/features/upkeep/reports.ts';
 import type { Clock } from '../../streams/time/clock.ts';
+import { consume } from '../../streams/channel.ts';
 import { createInspector } from '../../streams/charts/inspector.ts';
 import { createRandom } from '../../streams/random.ts';
 import { createRealClock } from '../../streams/time/real-clock.ts';
@@ -237,7 +238,7 @@ async function runDashboard(values: Values): Promise<number> {
     gate: loginProxy === null ? gate : createProxyGate(loginProxy, { gate, tokens, brokers, clock, warn }),
   });
   const sockets = startWsServer(http, STREAM_PATH, gate);
-  const subscription = merge(sockets.connections, sessions.connections).subscribe(connections);
+  const subscription = consume(merge(sockets.connections, sessions.connections), (one) => connections.next(one));
   const presence = isInstalledAs('dashboard', values) ? beWatched(askBrokers, certificates, domain, clock) : null;
   announce(`dashboard ready at ${certificates === null ? 'http' : 'https'}://${address}${basePath}/`);
 

@@ -4,6 +4,7 @@ import type { VedetteError } from '../../../core/base/errors.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import type { vedette } from '../../../core/data/proto/proto.ts';
+import { callerError } from '../../../streams/caller-error.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
 import type { Source } from '../../../streams/sink.ts';
 import type { Push, PushWriter } from './push.ts';
@@ -143,8 +144,13 @@ export class SharedReader implements Source<Push> {
     const source = stream.subscribe({ cursor, backfillMs: cursor === '' ? (from.backfillMs ?? 0) : 0, untilCursor });
     const subscription = source.inbox.subscribe({
       next: (response) => {
-        this.#pass(writer.write(response));
-        this.#rejoinIfFast();
+        try {
+          this.#pass(writer.write(response));
+          this.#rejoinIfFast();
+        } catch (error) {
+          // This runs for the broker's stream, outside the boundary of the viewer's connection.
+          this.#inbox.error(callerError(error));
+        }
       },
       error: (error: VedetteError) => this.#inbox.error(error),
       complete: () => {
