@@ -55,7 +55,7 @@ export interface PeerHello {
   readonly runId: string;
   /** What the sender remembers of the receiver's log (actors/cluster/peers/old-copies.ts). */
   readonly marks?: readonly LogMark[];
-  /** Missing in the hello of release 0.1.0. */
+  /** A broker without them is too old, and is refused. */
   readonly features?: BrokerFeatures;
 }
 

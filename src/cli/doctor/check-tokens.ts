@@ -10,6 +10,7 @@ const ADVICE = [
   'Give each host a token from "Add a host". Then revoke the old one: vedette tokens revoke ID',
   "For a server's own agent, revoke its token, and run: sudo vedette install server",
   "For a program that reports for all hosts, run: vedette tokens create --role agent --hosts '*'",
+  'The agents of the Helm chart share one such token. Keep it, and give checks no secret that a node may not read',
 ].join('\n');
 
 export async function checkTokens(ask: AskBrokers): Promise<Finding[]> {

@@ -26,7 +26,7 @@
 //   8. While a peer's pulses arrive (transports/grpc/pulses.ts), its heartbeats may be up to `busyMs` late. A process that is killed,
 //      stopped or cut off sends no pulses either, so it is replaced as quickly as without them.
 //   9. In a large cluster, each heartbeat announces a rest (rests.ts), which does not count as silence. A link rests only if both ends
-//      announce one, which older releases never do, and agree on who leads.
+//      announce one, and agree on who leads.
 import { present } from '../../../core/base/assert.ts';
 import { cached } from '../../../core/base/cached.ts';
 import type { BrokerId, GroupId, Millis, Term } from '../../../core/base/ids.ts';
