@@ -1,6 +1,6 @@
 // Finds the test files for the arguments of `npm test`, and reads their marks. Must run on old versions of Node, like setup.mjs.
 //
-// A mark is a comment on a line of its own, such as `// level: slow`. CONTRIBUTING.md explains each.
+// A mark is a comment on a line of its own, such as `// level: slow`. docs/testing.md explains each.
 import { readdirSync, readFileSync } from 'fs';
 import { join, relative, sep } from 'path';
 

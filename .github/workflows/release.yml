@@ -1,4 +1,4 @@
-# Builds the archives and Debian packages of a tag, each on its own processor, and attaches them to a draft. CONTRIBUTING.md has the procedure.
+# Builds the archives and Debian packages of a tag, each on its own processor, and attaches them to a draft. docs/recipes.md has the procedure.
 name: Release
 on:
   push:

@@ -1,4 +1,4 @@
-// The keys of services/NAME.yaml. CONTRIBUTING.md has the recipe.
+// The keys of services/NAME.yaml. docs/recipes.md has the recipe.
 import { z } from 'zod';
 import { MEANS } from '../../src/core/alerts/rules/meaning.ts';
 import { FEATURES, REQUIRED_FEATURES } from '../../src/core/features/control/features.ts';

@@ -13,7 +13,7 @@ import { runSimulation, type SimResult } from '../../../scenarios/engine/sim/sim
 interface Expectation {
   /** The rules that may find the bug. */
   readonly rules: readonly string[];
-  /** A seed that finds it (CONTRIBUTING.md says how to find one). If the simulator changes, one of the next seeds should. */
+  /** A seed that finds it (docs/recipes.md says how to find one). If the simulator changes, one of the next seeds should. */
   readonly seed: number;
 }
 

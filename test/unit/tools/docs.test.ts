@@ -140,7 +140,7 @@ test('the index leads to every page of the manual', () => {
 /** The last one has the releases of other programs. */
 const ABOUT_RELEASES = ['CHANGELOG.md', 'docs/compatibility.md', 'docs/reference/service-rules.md'];
 
-test('the manual leaves older releases to compatibility.md', () => {
+test('the manual leaves older releases to the changelog and compatibility.md', () => {
   const releases = readdirSync('test/compatibility').filter((name) => /^\d/.test(name));
   assert.ok(releases.includes('0.1.0'));
   const image = `vedette:${JSON.parse(readFileSync('package.json', 'utf8')).version}`;

@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert';
 import { chooseTests, nameIn } from '../../../scripts/test-files.mjs';
 import { readTimes } from '../../runner/times.ts';
 
-/** CONTRIBUTING.md says five seconds. Machines differ by a factor of two, and the few real cases of `npm test` take longer. */
+/** docs/testing.md says five seconds. Machines differ by a factor of two, and the few real cases of `npm test` take longer. */
 const PROCESSOR_SECONDS_MAX = 15;
 
 const root = process.cwd();

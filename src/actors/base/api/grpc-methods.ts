@@ -1,5 +1,5 @@
 // The gRPC methods of a broker: for each one, its name, request, response and access. The server, the access check and all clients follow from
-// this table. CONTRIBUTING.md shows how to add a method.
+// this table. docs/recipes.md shows how to add a method.
 import { limits } from '../../../core/base/limits.ts';
 import { grpc, opentelemetry, vedette } from '../../../core/data/proto/proto.ts';
 import { bytes, bytesOf, type Codec, type Entry, method, serverStream, twoWayStream } from './grpc-method.ts';

@@ -1,5 +1,5 @@
 // The declaration of a kind of document, such as alert rules. Its store (actors/cluster/control/document-store.ts), its routes
-// (actors/cluster/control/document-routes.ts) and its commands (cli/common/document-actions.ts) follow from it. CONTRIBUTING.md shows how to add one.
+// (actors/cluster/control/document-routes.ts) and its commands (cli/common/document-actions.ts) follow from it. docs/recipes.md shows how to add one.
 import { filterValues } from '../../base/collections.ts';
 import { invalidArgument } from '../../base/errors.ts';
 import type { Millis } from '../../base/ids.ts';

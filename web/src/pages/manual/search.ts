@@ -13,7 +13,7 @@ const EXCERPT_BEFORE = 60;
 const EXCERPT_LENGTH = 220;
 /** Few readers look for these pages, but they mention every subject. */
 const BACKGROUND =
-  /CHANGELOG|decisions|machines|internals|architecture|benchmarks|compatibility|raft-simulator|scenarios/;
+  /CHANGELOG|decisions|machines|recipes|testing|architecture|benchmarks|compatibility|raft-simulator|scenarios/;
 
 /** Nearly every section has these letters, so they tell nothing. */
 const SMALL_WORD = /^(?:a|an|the|to|of|in|on|is|it|i|my|do|can|how)$/;
