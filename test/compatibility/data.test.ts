@@ -8,7 +8,7 @@
 // level: slow
 // watchdog: 400s
 import { strict as assert } from 'node:assert';
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import { tempDirectory } from '../support/temp.ts';
@@ -188,6 +188,17 @@ test('a backup that this version makes of a history in Parquet is restored', asy
   const broker = await stage.restoreBroker(program, backup);
   const metrics = await (await fetch(new URL('/metrics', broker.api))).text().finally(() => broker.stop());
   assert.match(metrics, /^vedette_history_complete 1$/m);
+});
+
+test('a backup that has lost a block is restored only if the loss is accepted, and its broker knows of it', async () => {
+  const backup = stage.unpack(join(HERE, '0.6.0/backup.tar.gz'));
+  const paths = readdirSync(backup, { recursive: true, encoding: 'utf8' });
+  rmSync(join(backup, paths.find((path) => /minute\/.*\.block$/.test(path)) ?? 'a block'));
+  const program = stage.at(THIS_CHECKOUT, NOW);
+  await assert.rejects(stage.restoreBroker(program, backup), /is missing\. Use another backup, or add --accept-loss/);
+  const broker = await stage.restoreBroker(program, backup, '--accept-loss');
+  const metrics = await (await fetch(new URL('/metrics', broker.api))).text().finally(() => broker.stop());
+  assert.match(metrics, /^vedette_history_complete 0$/m);
 });
 
 test('--hold-formats refuses the directory of 0.1.0, and changes no file', async () => {

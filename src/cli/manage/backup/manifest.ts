@@ -2,11 +2,12 @@
 import { createHash } from 'node:crypto';
 import { createReadStream, existsSync, lstatSync, readdirSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { chmod, copyFile } from 'node:fs/promises';
-import { join, sep } from 'node:path';
+import { basename, join, sep } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { z } from 'zod';
 import { describeError, VedetteError } from '../../../core/base/errors.ts';
 import { checkJsonSize } from '../../../core/base/text/json-size.ts';
+import { parseHistoryFile } from '../../../core/data/history/files.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { parseBrokerId } from '../../../core/base/ids.ts';
 import { readTextFile } from '../../common/files/read-file.ts';
@@ -70,15 +71,22 @@ export async function writeManifest(directory: string, about: About): Promise<Ma
 
 /**
  * Reads backup.json, and checks all files that it lists.
+ * @param acceptsLoss true to go on without history files that are missing or have changed. `copy` then rejects for these.
  * @throws VedetteError DATA_LOSS if one is missing or has changed; FAILED_PRECONDITION if this is not a backup that this version can read.
  */
-export async function checkedBackup(directory: string): Promise<Backup> {
+export async function checkedBackup(directory: string, acceptsLoss = false): Promise<Backup> {
   const manifest = readManifest(directory);
+  const lost = new Map<string, string>();
   for (const { path, sha256 } of manifest.files) {
     const problem = await problemOf(join(realpathSync(directory), path), sha256);
-    if (problem !== null) throw damaged(join(directory, path), problem);
+    if (problem === null) continue;
+    if (parseHistoryFile(basename(path)) === null) throw damaged(join(directory, path), problem);
+    if (!acceptsLoss)
+      throw damaged(join(directory, path), problem, ', or add --accept-loss to go on without this file');
+    lost.set(path, problem);
   }
   async function copy({ path }: SavedFile, to: string): Promise<void> {
+    if (lost.has(path)) throw new VedetteError('DATA_LOSS', `it ${lost.get(path)}`);
     await copyFile(join(directory, path), to);
     // The files of a backup may be read-only, or readable by everybody.
     await chmod(to, 0o600);
@@ -133,8 +141,8 @@ async function problemOf(path: string, sha256: string): Promise<string | null> {
   return (await hashOf(path)) === sha256 ? null : 'has changed since the backup';
 }
 
-const damaged = (path: string, problem: string) =>
-  new VedetteError('DATA_LOSS', `${path} ${problem}. Use another backup`);
+const damaged = (path: string, problem: string, otherWay = '') =>
+  new VedetteError('DATA_LOSS', `${path} ${problem}. Use another backup${otherWay}`);
 
 async function hashOf(path: string): Promise<string> {
   const hash = createHash('sha256');

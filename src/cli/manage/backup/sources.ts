@@ -51,7 +51,7 @@ export async function backupsOf(values: Values): Promise<Backup[]> {
   process.stderr.write(`checking the backup${values.words.length === 1 ? '' : 's'} …\n`);
   if (usesBucket(values)) return backupsInBucket(values);
   const backups: Backup[] = [];
-  for (const directory of values.words) backups.push(await checkedBackup(directory));
+  for (const directory of values.words) backups.push(await checkedBackup(directory, values.switch('accept-loss')));
   return backups;
 }
 
