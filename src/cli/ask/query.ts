@@ -57,7 +57,13 @@ async function runQuery(values: Values): Promise<number> {
     const evaluate = () => askPromql(ask, values, values.words.join(' '), period, step);
     if (values.switch('promql')) return printPromql(values, await evaluate());
     try {
-      return await queryHost(ask, values, period, step);
+      const result = await askHost(ask, values, period, step);
+      // While rows may be missing, the brokers cannot say that a name is no host.
+      const mayBeUnknown =
+        metrics.length === 0 && result.series.columns.length === 0 && result.series.complete === false;
+      const answer = mayBeUnknown ? await evaluate().catch(() => null) : null;
+      if (answer !== null && (hasSeries(answer) || !LIKE_HOST.test(first))) return printPromql(values, answer);
+      return printHost(values, result, period, step);
     } catch (error) {
       if (!(error instanceof VedetteError)) throw error;
       const isUnknown = error.code === 'NOT_FOUND';
@@ -81,16 +87,18 @@ function promqlHint(words: readonly string[], isEmptyResult: boolean): string {
   return first.startsWith('system.') ? `\nTo see this metric on all hosts, run: vedette top ${first}` : '';
 }
 
-async function queryHost(ask: Ask, values: Values, period: Period, step: string): Promise<number> {
+async function askHost(ask: Ask, values: Values, period: Period, step: string): Promise<Result> {
   const [host = '', ...metrics] = values.words;
-  const endMs = period.untilMs ?? Date.now();
-  const steps = { startMs: endMs - period.sinceMs, endMs, stepMs: parseDuration(step, 'step') };
   const chosen = values.optional('fn');
   const query = { metrics: metrics.join(), ...period.range, step };
   const id = parseHostName(host, 'words');
-  const { fn, series } = await (chosen === undefined
-    ? askWithDefaults(ask, id, query, period)
-    : askFor(ask, id, query, chosen));
+  return chosen === undefined ? askWithDefaults(ask, id, query, period) : askFor(ask, id, query, chosen);
+}
+
+function printHost(values: Values, { fn, series }: Result, period: Period, step: string): number {
+  const [host = ''] = values.words;
+  const endMs = period.untilMs ?? Date.now();
+  const steps = { startMs: endMs - period.sinceMs, endMs, stepMs: parseDuration(step, 'step') };
   const { warnings = [], columns } = series;
   const isUnknown = columns.length === 0 && warnings.length > 0;
   const { stdout } = process;

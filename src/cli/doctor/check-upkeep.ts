@@ -2,7 +2,7 @@
 import { kindOf } from '../../core/alerts/receivers/all.ts';
 import { expiryText } from '../../actors/transports/certificates.ts';
 import { ageText } from '../../core/base/text/units.ts';
-import { CONFIRM_COMMAND, HOLD_TEXT } from '../../core/features/upkeep/recovery.ts';
+import { CONFIRM_COMMAND, HOLD_TEXT, lossText } from '../../core/features/upkeep/recovery.ts';
 import type { AskBrokers } from '../common/ask-brokers.ts';
 import type { Finding } from './doctor.ts';
 
@@ -37,7 +37,7 @@ export async function checkHeartbeat(ask: AskBrokers): Promise<Finding> {
 
 /** The certificates that visitors get, and the nightly backups, as the cluster knows them. */
 export async function checkUpkeep(ask: AskBrokers): Promise<Finding[]> {
-  const { dashboards, backups, holdsMessages } = await ask('GET /api/v1/upkeep');
+  const { dashboards, backups, holdsMessages, losses = [] } = await ask('GET /api/v1/upkeep');
   const ofCertificates = dashboards.flatMap(({ name: host, answers, certificate }): Finding[] => {
     if (!answers || certificate === undefined || (certificate.name.endsWith('.crt') && certificate.problem === ''))
       return [];
@@ -57,5 +57,11 @@ export async function checkUpkeep(ask: AskBrokers): Promise<Finding[]> {
       text: `the backup of ${broker} ${problem || fact}`,
     };
   });
-  return [...ofCertificates, ...(backups.length > 0 ? ofBackups : [NO_BACKUP]), ...(holdsMessages ? [HELD] : [])];
+  const ofLosses = losses.map((loss): Finding => ({ about: 'history', state: 'warning', text: lossText(loss) }));
+  return [
+    ...ofCertificates,
+    ...(backups.length > 0 ? ofBackups : [NO_BACKUP]),
+    ...ofLosses,
+    ...(holdsMessages ? [HELD] : []),
+  ];
 }

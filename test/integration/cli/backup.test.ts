@@ -191,6 +191,11 @@ test('a restore that lacks a shard fails, and an accepted loss stays in the answ
   assert.equal(await claimsAt(port), NONE);
   const later = await getJson<Json<'TopK'>>(port, `/api/v1/topk?metric=queue.length&start=${new Date().toISOString()}`);
   assert.ok(later.complete, 'nothing is lost of the time after the restore');
+  // Some of these names fall into a lost shard, where they might be hosts.
+  for (const number of [41, 42, 43, 44]) {
+    const { output } = await run('query', `vector(${number} * 2)`, '--brokers', `127.0.0.1:${port}`);
+    assert.match(output, `${number * 2}`);
+  }
   assert.is((await ask(port + 1, '/api/v1/cluster/snapshot', 'POST', { group: 'control' })).status, 200);
   assert.match((await run('backup', at('saved-lossy'), '--data', at('lossy'))).output, /accepted: samples of shard-/);
   await kill(first);
