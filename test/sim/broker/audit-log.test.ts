@@ -68,6 +68,13 @@ test('in a burst, a search has its entry or is refused, and a silence does not w
   assert.deepEqual(logged.toReversed(), [...texts.filter((_, at) => codes[at] === 'done'), texts.at(-1)]);
 });
 
+test("a person's annotation has an entry", async () => {
+  const world = await started(1, 3, 1);
+  const annotating = clientOf(world).call('POST /api/v1/annotations', { body: { text: 'deployed' } });
+  assert.equal(await answerOf(world, 'the annotation', annotating), 'done');
+  assert.match(entriesOf(world).join(), /annotations.*deployed/);
+});
+
 test('without a majority, nothing is changed or searched, also not later', async () => {
   const world = await started(2, 3, 1);
   const { search, silence } = clientOf(world);

@@ -1,7 +1,7 @@
 // Puts every change that an operator or an admin makes over HTTP into the audit log (audit-trail.ts).
 import { isObject } from '../../../core/base/is-object.ts';
 import { jsonWithoutSecrets } from '../../../core/base/net/secrets.ts';
-import { isPrivileged, localCaller } from '../../base/api/caller.ts';
+import { isPrivileged, localCaller, mayCall } from '../../base/api/caller.ts';
 import { type HttpRequest, isReply, type Route } from '../../base/api/http-route.ts';
 import type { RouteKey } from '../../base/api/table/routes.ts';
 import type { AuditTrail } from './audit-trail.ts';
@@ -21,9 +21,11 @@ function outlineOf(body: Readonly<Record<string, unknown>>): string {
 
 function withAudit({ method, path: pattern, access, handle }: Route, trail: AuditTrail): Route['handle'] {
   const key = `${method} ${pattern}`;
-  if (method === 'GET' || !isPrivileged(access) || READS.includes(key)) return handle;
+  if (method === 'GET' || !(isPrivileged(access) || access === 'annotate') || READS.includes(key)) return handle;
   return async (request: HttpRequest) => {
-    const { params, body, caller: { name: who } = localCaller } = request;
+    const { params, body, caller: { name: who, role } = localCaller } = request;
+    // An agent's annotations are reports, like its samples. They must not push the changes of people out of the log.
+    if (access === 'annotate' && !mayCall(role, 'operator')) return handle(request);
     const path = pattern.replace(/\{(\w+)\}/g, (_, name: string) => encodeURIComponent(params[name] ?? ''));
     const run = async () => handle(request);
     function describe(answer: unknown): string | null {
