@@ -19,8 +19,8 @@
 // VictoriaMetrics gets remote write, with one TLS connection for each host, and one request for each row.
 import { describeError } from '../src/core/base/errors.ts';
 import { MINUTE_MS } from '../src/core/base/text/units.ts';
-import { createRealClock } from '../src/streams/time/real-clock.ts';
 import { startCluster } from './agents/cluster.ts';
+import { connectAll } from './agents/connect.ts';
 import { createHosts } from './agents/hosts.ts';
 import { printLongestPauses, printPauseCounts } from './agents/pauses.ts';
 import { Latencies, Tally, type Target } from './agents/target.ts';
@@ -28,16 +28,14 @@ import { createTls } from './agents/tls.ts';
 import { startVictoria } from './agents/victoria.ts';
 import { startViewer, type Viewer } from './agents/viewer.ts';
 import { benchFlags } from './flags.ts';
-import { timeSeriesPeers, versionOf } from './peers/time-series.ts';
+import { reportPeer } from './peers/programs.ts';
+import { VICTORIA_METRICS } from './peers/time-series.ts';
 import { sleep, waitedSeconds } from './support/children.ts';
 import { createReport, now } from './support/figures.ts';
 import { usageOf } from './support/process-usage.ts';
 
 /** The time within which all hosts sample. NTP keeps clocks within some milliseconds. */
 const SPREAD_MS: Readonly<Record<string, number>> = { in: 30, out: 1_000 };
-/** One thread makes the TLS handshakes of all agents. If it began more of them, agents would time out on their own work. */
-const CONNECTING_MAX = 12;
-const STARTS_PER_SECOND = { least: 10, most: 250 };
 const MEMORY_EVERY_SECONDS = 120;
 /** A new cluster hands shards to their preferred leaders in its first minutes. */
 const SETTLED_AFTER_MS = 5 * MINUTE_MS;
@@ -50,7 +48,6 @@ const defaults = { seconds: 20, warm: 20, agents: 300, brokers: 3, shards: 16, p
 const flags = benchFlags('agents', defaults, ['warm']);
 const spreadMs = SPREAD_MS[flags.phase] ?? giveUp(`--phase must be in or out, not ${JSON.stringify(flags.phase)}`);
 const report = createReport('agents', flags);
-const clock = createRealClock();
 
 const whole = (value: number): string => Math.round(value).toLocaleString('en');
 const megabytes = (bytes: number): string => `${whole(bytes / 1e6)} MB`;
@@ -163,17 +160,12 @@ async function run(name: string, target: Target, warmSeconds: number, seconds: n
   const hosts = createHosts(flags.agents, spreadMs);
   const tally = new Tally();
   const empty = await read(target, tally);
-  const senders: { stop(): void }[] = [];
   report.progress(`${name}: warming up`);
   const began = now();
-  for (const host of hosts) {
-    const perSecond = () => STARTS_PER_SECOND[senders.length - tally.connected < CONNECTING_MAX ? 'most' : 'least'];
-    while (now() < began + (senders.length * 1_000) / perSecond()) await sleep(2);
-    senders.push(target.connect(host, { ...clock, now: () => clock.now() - host.lateMs }, tally));
-  }
+  const senders = await connectAll(target, hosts, tally);
   const startSeconds = (now() - began) / 1_000;
   // Rows come in bursts, so the measurement begins and ends between two of them.
-  await sleep(warmSeconds * 1_000 + ((1_900 - (clock.now() % 1_000)) % 1_000));
+  await sleep(warmSeconds * 1_000 + ((1_900 - (Date.now() % 1_000)) % 1_000));
   report.progress(`${name}: measuring for ${seconds} s`);
   tally.acks = new Latencies();
   const before = await read(target, tally);
@@ -188,7 +180,7 @@ async function run(name: string, target: Target, warmSeconds: number, seconds: n
   report.progress(`${name}: waiting for the last samples`);
   const missing = await drain(target, tally);
   const figures = { ...figuresOf(empty, before, after, tally), startSeconds };
-  for (const sender of senders) sender.stop();
+  senders.stop();
   await target.stop();
   print(name, figures, missing);
   printQueries(viewers);
@@ -202,15 +194,10 @@ async function main(): Promise<boolean> {
   report.row('cluster', `${brokers} ${brokers === 1 ? 'broker' : 'brokers'}, ${shards} shards`, { brokers, shards });
   const tls = createTls(`${directory}/certs`);
   const own = await run('vedette', await startCluster(directory, tls, brokers, shards), warm, seconds);
-  const peer = timeSeriesPeers.find(({ name }) => name === 'VictoriaMetrics');
-  if (!flags.peers || peer === undefined) return own.isWhole;
-  const version = versionOf(peer);
-  if (version === null) {
-    report.row(peer.name, `not installed: apt-get install ${peer.package}`, null);
-    return own.isWhole;
-  }
+  const peer = VICTORIA_METRICS;
+  if (!flags.peers || !reportPeer(report, peer.name)) return own.isWhole;
   const other = await run(
-    `${peer.name} ${version}`.trim(),
+    peer.name,
     await startVictoria(peer, directory, tls),
     Math.min(warm, PEER_WARM_SECONDS_MAX),
     Math.min(seconds, PEER_SECONDS_MAX),

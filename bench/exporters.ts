@@ -16,6 +16,7 @@ import { benchFlags } from './flags.ts';
 import { measureMonth } from './month/month.ts';
 import { program, startBrokers } from './support/brokers.ts';
 import { sleep } from './support/children.ts';
+import { reportPeer } from './peers/programs.ts';
 import { dashboardQueries, DEFAULT_MEMORY, PEER, post, startVictoria } from './support/exporter-client.ts';
 import { timeQuery, whenQuiet } from './support/exporter-client.ts';
 import { measureDay } from './support/exporter-day.ts';
@@ -58,6 +59,7 @@ if (spawnSync('prometheus-node-exporter', ['--version']).status !== 0) {
   process.exit(1);
 }
 const report = createReport('exporters', flags);
+if (flags.peers) reportPeer(report, PEER);
 const fleet = {
   templates: await scrapeTemplates(flags.directory, PORT + 30),
   hosts: flags.hosts,
@@ -87,7 +89,7 @@ async function measurePast(): Promise<void> {
   for (let n = 1; n <= brokers.copies; n++) checkFiles(`${flags.directory}/vedette/b${n}`, sent);
   if (!flags.peers) return;
   const victoria = await startVictoria(`${flags.directory}/peer`, PORT + 20);
-  if (victoria === null) return report.row(PEER, "not installed: Debian's victoria-metrics", null);
+  if (victoria === null) return;
   const url = `http://127.0.0.1:${PORT + 20}`;
   await measure(PEER, victoria, url, { endHour() {}, flush: () => fetch(`${url}/internal/force_flush`) });
 }

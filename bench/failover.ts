@@ -3,7 +3,8 @@
 // is acknowledged, and checks at the end that every member has every acknowledged proposal.
 //
 //   vedette bench failover [--seconds=20] [--data=DIR] [--json] [--peers]      --seconds: faults of each kind; --peers: the same with etcd
-import { etcdVersion, startEtcd } from './peers/etcd.ts';
+import { startEtcd } from './peers/etcd.ts';
+import { reportPeer } from './peers/programs.ts';
 import { benchFlags } from './flags.ts';
 import { sleep, stop } from './support/children.ts';
 import { killBrokers } from './support/default-cluster.ts';
@@ -59,11 +60,7 @@ async function vedette(): Promise<void> {
 
 /** etcd runs with its defaults: heartbeats every 100 ms, elections after 1 s. */
 async function etcd(): Promise<void> {
-  const version = etcdVersion();
-  if (version === null) {
-    report.row('etcd', 'not installed: apt-get install etcd-server', null);
-    return;
-  }
+  if (!reportPeer(report, 'etcd')) return;
   const cluster = await startEtcd(flags.directory, PORT + 20);
   const value = Buffer.alloc(256, 'v');
   const gaps: number[] = [];
@@ -90,11 +87,7 @@ async function etcd(): Promise<void> {
     await sleep(2_500);
   }
   const spread = spreadOf(gaps);
-  report.row(
-    `etcd ${version}, kill -9 of the leader`,
-    `median ${ms(spread.median)}   worst ${ms(spread.worst)}`,
-    spread,
-  );
+  report.row('etcd, kill -9 of the leader', `median ${ms(spread.median)}   worst ${ms(spread.worst)}`, spread);
   await cluster.stop();
 }
 

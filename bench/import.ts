@@ -1,5 +1,5 @@
 // Imports the past of a fleet of node_exporters from a real Prometheus, while each of its hosts also sends a live sample every second.
-// It needs Debian's prometheus and prometheus-node-exporter.
+// It needs the Prometheus of scripts/peers.mjs, and Debian's prometheus-node-exporter.
 //
 // The series are those of `bench exporters`, scraped every 15 s. The time ends when all full files are written. At the end,
 // `vedette prometheus compare` must find no difference.
@@ -12,6 +12,7 @@ import { prometheus } from '../src/core/data/proto/proto.ts';
 import { HOUR_MS, sizeText } from '../src/core/base/text/units.ts';
 import { createRandom } from '../src/streams/random.ts';
 import { benchFlags, percentile } from './flags.ts';
+import { programOf, requirePeer } from './peers/programs.ts';
 import { brokerAddresses, program, startBrokers } from './support/brokers.ts';
 import { cpuSeconds, sleep, start, stop } from './support/children.ts';
 import { DEFAULT_MEMORY, post } from './support/exporter-client.ts';
@@ -36,6 +37,7 @@ const SOURCE = `127.0.0.1:${flags.port + 20}`;
 const WRITE = `http://127.0.0.1:${flags.port + 1}/prometheus`;
 const kept = flags.keep || flags.directory;
 const report = createReport('import', flags);
+requirePeer(report, 'Prometheus');
 
 const labelsOf = (labels: Record<string, string>) =>
   Object.entries(labels)
@@ -112,7 +114,7 @@ async function sendLive(isOver: () => boolean): Promise<string> {
 }
 
 const source = start(
-  'prometheus',
+  programOf('Prometheus'),
   [
     '--config.file=/dev/null',
     `--storage.tsdb.path=${kept}/tsdb`,

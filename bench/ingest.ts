@@ -8,10 +8,11 @@
 //   vedette bench ingest [--seconds=20] [--hosts=1000] [--metrics=60] [--shards=16] [--subscribers=0] [--data=DIR] [--json] [--peers]
 //
 //   --subscribers   subscriptions to all rows during the whole run; by default there is one, at the end of the first part
-//   --peers         also sends the samples to VictoriaMetrics and Prometheus, by remote write (Debian's victoria-metrics and prometheus)
+//   --peers         also sends the samples to VictoriaMetrics and Prometheus, by remote write
 import { rmSync } from 'node:fs';
 import { benchFlags } from './flags.ts';
-import { startPeer, timeSeriesPeers, versionOf } from './peers/time-series.ts';
+import { reportPeer } from './peers/programs.ts';
+import { PROMETHEUS, startPeer, VICTORIA_METRICS } from './peers/time-series.ts';
 import { startBrokers } from './support/brokers.ts';
 import { createReport, ms } from './support/figures.ts';
 import { createFleet } from './support/fleet.ts';
@@ -94,15 +95,10 @@ let isGood = true;
 for (const pace of ['once a second', 'full speed'] as const) {
   isGood = (await run('vedette', (directory) => startBrokers(directory, PORT, flags.shards), pace)) && isGood;
 }
-for (const peer of flags.peers ? timeSeriesPeers : []) {
-  const version = versionOf(peer);
-  if (version === null) {
-    report.row(peer.name, `not installed: apt-get install ${peer.package}`, null);
-    continue;
-  }
+for (const peer of flags.peers ? [VICTORIA_METRICS, PROMETHEUS] : []) {
+  if (!reportPeer(report, peer.name)) continue;
   for (const pace of ['once a second', 'full speed'] as const) {
-    const name = `${peer.name} ${version}`.trim();
-    isGood = (await run(name, (directory) => startPeer(peer, directory, PORT), pace)) && isGood;
+    isGood = (await run(peer.name, (directory) => startPeer(peer, directory, PORT), pace)) && isGood;
   }
 }
 report.end();

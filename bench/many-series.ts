@@ -1,5 +1,5 @@
 // Range queries over many series with few samples in each step. The samples are imported from a real Prometheus into one broker, which is
-// then restarted. Fails if an answer differs from Prometheus's. It needs Debian's prometheus, and victoria-metrics for --peers.
+// then restarted. Fails if an answer differs from Prometheus's. It needs the peers of scripts/peers.mjs.
 //
 // Prometheus gets a sample of each series every 30 s. The broker has four shards. Each query has 481 steps, and is measured like those of
 // month/month.ts. For about half a minute after an import, queries read its last samples from the log. That time is not measured.
@@ -13,8 +13,9 @@ import { benchFlags } from './flags.ts';
 import { ask, type Server } from './month/ask.ts';
 import { mergeAll, startPeerOfMonth } from './month/fill-peer.ts';
 import { once } from './month/month.ts';
-import { differenceOf, type Points, pointsOf } from './month/queries.ts';
-import { type Peer, startPeer, timeSeriesPeers } from './peers/time-series.ts';
+import { byRank, differenceOf, type Points, pointsOf } from './month/queries.ts';
+import { requirePeer } from './peers/programs.ts';
+import { PROMETHEUS, startPeer } from './peers/time-series.ts';
 import { program, startBrokers } from './support/brokers.ts';
 import { sleep } from './support/children.ts';
 import { DEFAULT_MEMORY, PEER, post } from './support/exporter-client.ts';
@@ -49,6 +50,8 @@ const FILED_AFTER_MS = 40_000;
 
 const flags = benchFlags('many-series', { seconds: 1, port: 19_400, keep: '', queries: '' });
 const report = createReport('many-series', flags);
+requirePeer(report, 'Prometheus');
+if (flags.peers) requirePeer(report, PEER);
 const urlOf = (offset: number): string => `http://127.0.0.1:${flags.port + offset}`;
 const SOURCE = urlOf(20);
 
@@ -92,8 +95,7 @@ function pathOf({ hours }: SeriesSet, query: string, endMs: number): string {
 /** Returns the end of the samples, and Prometheus's answer to each query. */
 async function fill(set: SeriesSet, own: Server, peer: Server): Promise<{ endMs: number; answers: string[] }> {
   const endMs = Math.floor(Date.now() / HOUR_MS - 1) * HOUR_MS;
-  const reference = timeSeriesPeers.find(({ name }) => name === 'Prometheus') as Peer;
-  const source = await startPeer(reference, `${flags.directory}/prometheus-${set.hosts}`, flags.port + 20);
+  const source = await startPeer(PROMETHEUS, `${flags.directory}/prometheus-${set.hosts}`, flags.port + 20);
   const victoria = flags.peers ? await peer.start() : null;
   report.progress(`sending ${set.hours} hours of ${set.hosts} hosts`);
   const samples = await send(set, endMs, victoria === null ? [SOURCE] : [SOURCE, peer.url]);
@@ -112,18 +114,6 @@ async function fill(set: SeriesSet, own: Server, peer: Server): Promise<{ endMs:
   await whenWritten(`127.0.0.1:${flags.port + 1}`);
   await broker.stop();
   return { endMs, answers };
-}
-
-/** Either system may choose any of the series that tie. So `topk` is compared by the values of each step, in order. */
-function byRank(points: Points): Points {
-  const ranks = new Map<string, number>();
-  const ranked = new Map<string, number>();
-  for (const [key, value] of [...points].sort((a, b) => b[1] - a[1])) {
-    const time = key.slice(key.lastIndexOf(' '));
-    ranks.set(time, (ranks.get(time) ?? 0) + 1);
-    ranked.set(`rank ${ranks.get(time)}${time}`, value);
-  }
-  return ranked;
 }
 
 let isGood = true;

@@ -2,7 +2,7 @@
 // An agent's figure is what it takes more than a plain agent does, with its children.
 //
 //   vedette bench node-metrics [--seconds=300] [--interval=15] [--json]
-import type { ChildProcess } from 'node:child_process';
+import { type ChildProcess, execFileSync } from 'node:child_process';
 import { benchFlags } from './flags.ts';
 import { listening, sleep, start } from './support/children.ts';
 import { createReport } from './support/figures.ts';
@@ -12,16 +12,19 @@ import { script, startAgent } from './support/real-agent.ts';
 const PORT = 17_950;
 const [SERVED, OF_PEER, OF_SCRAPED_PEER] = [PORT + 2, PORT + 3, PORT + 4];
 const WARM_SCRAPES = 8;
+const EXPORTER = process.env['VEDETTE_NODE_EXPORTER'] ?? 'prometheus-node-exporter';
 
 const flags = benchFlags('node-metrics', { seconds: 300, interval: 15 });
 const report = createReport('node-metrics', flags);
+const version = /\d+\.\d+\.\d+/.exec(execFileSync(EXPORTER, ['--version'], { encoding: 'utf8' }))?.[0] ?? 'unknown';
+report.row('version of node_exporter', version, version);
 const { directory, interval } = flags;
 const urlOf = (port: number): string => `http://127.0.0.1:${port}/metrics`;
 
 /** Debian's build also asks systemd by default, which the agent's page does not. */
 const startPeer = (port: number): ChildProcess =>
   start(
-    process.env['VEDETTE_NODE_EXPORTER'] ?? 'prometheus-node-exporter',
+    EXPORTER,
     [`--web.listen-address=127.0.0.1:${port}`, '--no-collector.systemd'],
     `${directory}/peer-${port}.log`,
   );

@@ -1,13 +1,14 @@
 // Measures proposals of 4 KB to three members on loopback, with logs on disk. For comparison, it also measures one round trip and one sync.
 //
-//   vedette bench raft [--seconds=3] [--data=DIR] [--json] [--peers]      --peers: the same with etcd (Debian's etcd-server)
+//   vedette bench raft [--seconds=3] [--data=DIR] [--json] [--peers]      --peers: the same with etcd
 import { benchFlags, median } from './flags.ts';
 import { cpuSeconds, sleep } from './support/children.ts';
 import { syncFloor } from './support/disk-floor.ts';
 import { createReport, ms, now, perSecond, type Report, spreadOf } from './support/figures.ts';
 import { inFlight } from './support/load.ts';
 import { startRaftMembers } from './support/raft-members.ts';
-import { etcdVersion, startEtcd } from './peers/etcd.ts';
+import { startEtcd } from './peers/etcd.ts';
+import { reportPeer } from './peers/programs.ts';
 
 const BYTES = 4096;
 const AT_ONCE = 100;
@@ -74,8 +75,7 @@ await warm(ours);
 const trips = spreadOf(await inFlight(1, 1_000, async () => (await client.serves(), true)));
 report.row('floor: a round trip to the leader, median', ms(trips.median), trips);
 
-const etcd = flags.peers && etcdVersion() !== null ? await startEtcd(directory, PORT + 20) : null;
-if (flags.peers && etcd === null) report.row('etcd', 'not installed: apt-get install etcd-server', null);
+const etcd = flags.peers && reportPeer(report, 'etcd') ? await startEtcd(directory, PORT + 20) : null;
 const etcdLeader = etcd === null ? 0 : await etcd.leader();
 const theirs: Side | null =
   etcd === null
@@ -96,7 +96,7 @@ for (let round = 1; round <= ROUNDS; round++) {
 }
 printRows(report, 'vedette', mine);
 if (theirs !== null) {
-  printRows(report, `etcd ${etcdVersion()}`, other);
+  printRows(report, 'etcd', other);
   const latency = median(mine.one) / median(other.one);
   const rate = median(mine.rates) / median(other.rates);
   const cpu = median(mine.cpuMicros) / median(other.cpuMicros);

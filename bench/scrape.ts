@@ -4,7 +4,7 @@
 //
 // The pages are synthetic, and shaped like node_exporter's. The series are created in the first 40 s. Then the processor time of each
 // process is measured for a minute.
-import { type ChildProcess, spawnSync } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -12,6 +12,7 @@ import type { AddressInfo } from 'node:net';
 import { gzipSync } from 'node:zlib';
 import { createRandom } from '../src/streams/random.ts';
 import { benchFlags } from './flags.ts';
+import { programOf, reportPeer } from './peers/programs.ts';
 import { startBrokers } from './support/brokers.ts';
 import { sleep, start, stop } from './support/children.ts';
 import { createReport, now } from './support/figures.ts';
@@ -65,12 +66,10 @@ const measured = new Map<string, { readonly child: ChildProcess; readonly api?: 
   ['agent', { child: agent, api: `127.0.0.1:${PORT + 1}/prometheus` }],
   ...brokers.processes.map((child) => ['its broker', { child }] as const),
 ]);
-if (flags.peers && spawnSync('prometheus', ['--version']).status !== 0)
-  report.row('Prometheus', "not installed: Debian's prometheus", null);
-else if (flags.peers) {
+if (flags.peers && reportPeer(report, 'Prometheus')) {
   const api = `127.0.0.1:${PORT + 20}`;
   const args = [`--config.file=${file}`, `--storage.tsdb.path=${flags.directory}/peer`, `--web.listen-address=${api}`];
-  measured.set('Prometheus', { child: start('prometheus', args, `${flags.directory}/peer.log`), api });
+  measured.set('Prometheus', { child: start(programOf('Prometheus'), args, `${flags.directory}/peer.log`), api });
 }
 
 /** The samples that were scraped in the measured time, and are stored. */

@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import { compressSnappy } from '../src/actors/base/stores/snappy.ts';
 import { prometheus } from '../src/core/data/proto/proto.ts';
 import { benchFlags } from './flags.ts';
+import { reportPeer } from './peers/programs.ts';
 import { startBrokers } from './support/brokers.ts';
 import { sleep } from './support/children.ts';
 import { DEFAULT_MEMORY, PEER, post, startVictoria, timeQuery } from './support/exporter-client.ts';
@@ -35,10 +36,10 @@ await measure('vedette', broker, `http://127.0.0.1:${flags.port + 1}/prometheus`
   const metrics = await readMetrics(`http://127.0.0.1:${flags.port + 1}/metrics`);
   megabytes('vedette: vedette_series_bytes', metrics('vedette_series_bytes'));
 });
-const victoria = flags.peers ? await startVictoria(`${flags.directory}/peer`, flags.port + 20) : null;
+const victoria =
+  flags.peers && reportPeer(report, PEER) ? await startVictoria(`${flags.directory}/peer`, flags.port + 20) : null;
 const peerUrl = `http://127.0.0.1:${flags.port + 20}`;
 if (victoria !== null) await measure(PEER, victoria, peerUrl, () => fetch(`${peerUrl}/internal/force_flush`));
-else if (flags.peers) report.row(PEER, "not installed: Debian's victoria-metrics", null);
 report.end();
 
 function labelsOfPod(pod: number) {

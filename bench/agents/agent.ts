@@ -14,7 +14,7 @@ import { createInspector } from '../../src/streams/charts/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import type { BenchHost } from './hosts.ts';
 import { createLightClients } from './light-client.ts';
-import { INTERVAL_MS, type Tally } from './target.ts';
+import type { Tally } from './target.ts';
 
 export interface AgentAccess {
   readonly brokers: readonly string[];
@@ -31,7 +31,7 @@ export function startAgent(host: BenchHost, clock: Clock, tally: Tally, access: 
     hostId: host.id,
     labels: { 'host.name': host.id, 'os.type': process.platform, 'host.arch': process.arch },
     version: programVersion(),
-    intervalMs: INTERVAL_MS,
+    intervalMs: host.intervalMs,
     collector: host,
     queue: new MemoryQueue(host, clock, tally),
     schemas: openSchemaTable(createMemoryDisk(clock), 'agent', warn),

@@ -7,7 +7,7 @@ import { describeError } from '../../src/core/base/errors.ts';
 import type { HostId } from '../../src/core/base/ids.ts';
 import { sleep, start, stop } from '../support/children.ts';
 import { now } from '../support/figures.ts';
-import { startAgent } from './agent.ts';
+import { type AgentAccess, startAgent } from './agent.ts';
 import type { Tally, Target } from './target.ts';
 import { freePorts, launcher, type Tls } from './tls.ts';
 
@@ -58,11 +58,15 @@ export interface ClusterOptions {
   readonly program?: string;
   /** Further flags of the brokers. */
   readonly more?: Readonly<Record<string, string>>;
+  /** The first of two ports for each broker, in place of free ones. */
+  readonly port?: number;
   readonly agent?: typeof startAgent;
   readonly env?: Readonly<Record<string, string>>;
 }
 
 export interface Cluster extends Required<Target> {
+  readonly access: AgentAccess;
+  createToken(role: 'agent' | 'viewer'): Promise<string>;
   /** The rows that a query finds. Rejects if the answer is partial. */
   countRows(tally: Tally): Promise<number>;
 }
@@ -72,9 +76,9 @@ export async function startCluster(
   tls: Tls,
   count: number,
   shards: number,
-  { program = launcher, more = {}, env = {}, agent = startAgent }: ClusterOptions = {},
+  { program = launcher, more = {}, env = {}, agent = startAgent, port }: ClusterOptions = {},
 ): Promise<Cluster> {
-  const ports = await freePorts(2 * count);
+  const ports = port === undefined ? await freePorts(2 * count) : Array.from({ length: 2 * count }, (_, n) => port + n);
   const brokers = ports.slice(0, count).map((grpc, n) => ({
     id: `b${n + 1}`,
     address: `127.0.0.1:${grpc}`,
@@ -84,24 +88,24 @@ export async function startCluster(
   const replicas = Math.min(3, count);
   const peers = brokers.map(({ id, address }) => `${id}=${address}`).join(',');
   const common = { certs: tls.directory, peers, shards, replicas, ...more };
-  const processes = brokers.map(({ id, address, http, data }) => {
+  const boot = ({ id, address, http, data }: (typeof brokers)[number]) => {
     const flags = Object.entries({ id, grpc: address, http: `127.0.0.1:${http}`, data, ...common });
-    return start(
-      program,
-      ['broker', ...flags.map(([name, value]) => `--${name}=${value}`)],
-      `${data}.log`,
-      undefined,
-      env,
-    );
-  });
+    const args = ['broker', ...flags.map(([name, value]) => `--${name}=${value}`)];
+    return start(program, args, `${data}.log`, undefined, env);
+  };
+  const processes = brokers.map(boot);
   const first = brokers[0]?.http ?? 0;
+
+  async function createToken(role: string): Promise<string> {
+    const answer = await tls.ask(first, '/api/v1/tokens', { role, hosts: [] });
+    return (JSON.parse(answer) as { token: string }).token;
+  }
 
   async function whenReady(): Promise<string> {
     for (const began = now(); ; await sleep(200)) {
       try {
         await Promise.all(brokers.map(({ http }) => tls.ask(http, '/readyz')));
-        const answer = await tls.ask(first, '/api/v1/tokens', { role: 'agent', hosts: [] });
-        return (JSON.parse(answer) as { token: string }).token;
+        return await createToken('agent');
       } catch (error) {
         if (now() - began < READY_WITHIN_MS && processes.every(({ exitCode }) => exitCode === null)) continue;
         const logs = brokers.map(({ data }) => readFileSync(`${data}.log`, 'utf8')).join('');
@@ -129,6 +133,8 @@ export async function startCluster(
 
   return {
     processes,
+    access,
+    createToken,
     countRows,
     connect: (host, clock, tally) => agent(host, clock, tally, access),
     async counts() {
@@ -154,5 +160,6 @@ export async function startCluster(
     ask: (path, turn) => tls.ask(brokers[turn % count]?.http ?? 0, path),
     logs: () => new Map(brokers.map(({ id, data }) => [id, readFileSync(`${data}.log`, 'utf8')])),
     stop: async () => void (await Promise.all(processes.map((child) => stop(child)))),
+    startAgain: () => void processes.splice(0, count, ...brokers.map(boot)),
   };
 }

@@ -9,10 +9,12 @@ import { createProgramModel } from '../../src/actors/agent/fleet/synthetic-progr
 import { present } from '../../src/core/base/assert.ts';
 import type { SeriesDefinition } from '../../src/core/data/model/frame.ts';
 import type { HostId, Millis } from '../../src/core/base/ids.ts';
+import { INTERVAL_MS } from './target.ts';
 
 export interface BenchHost extends Collector {
   readonly id: HostId;
   readonly seriesCount: number;
+  readonly intervalMs: Millis;
   /** The host's clock is this much behind, so it samples this long after the full second. */
   readonly lateMs: Millis;
 }
@@ -39,6 +41,7 @@ export function createHosts(count: number, spreadMs: Millis, loopSeconds = LOOP_
   return Array.from({ length: count }, (_, n) => ({
     ...replay(present(loops[n % loops.length], 'there are loops'), n),
     id: `host-${n}` as HostId,
+    intervalMs: INTERVAL_MS,
     lateMs: Math.floor(((n * GOLDEN_RATIO) % 1) * spreadMs),
   }));
 }

@@ -14,7 +14,7 @@ import { createRandom } from '../../src/streams/random.ts';
 import { type AgentAccess, countSessions } from './agent.ts';
 import type { BenchHost } from './hosts.ts';
 import { createLightClients } from './light-client.ts';
-import { INTERVAL_MS, type Tally } from './target.ts';
+import type { Tally } from './target.ts';
 
 class LazyRows implements SampleQueue, SchemaTable {
   readonly isFrozen = false;
@@ -22,7 +22,7 @@ class LazyRows implements SampleQueue, SchemaTable {
   readonly bytes = 0;
   firstSequence = 1;
   nextSequence = 1;
-  readonly #startMs = Date.now() - (Date.now() % INTERVAL_MS);
+  readonly #startMs: number;
   readonly #made: QueuedRecord[] = [];
   readonly #schemas: (readonly SeriesDefinition[])[] = [];
   readonly #host: BenchHost;
@@ -30,13 +30,14 @@ class LazyRows implements SampleQueue, SchemaTable {
   #ackedSchema = 0;
 
   constructor(host: BenchHost, tally: Tally) {
+    this.#startMs = Date.now() - (Date.now() % host.intervalMs);
     this.#host = host;
     this.#tally = tally;
   }
 
   /** Counts all rows that are due, so a busy generator offers no less. */
   sample(): void {
-    this.#endBefore(1 + Math.floor((Date.now() - this.#startMs) / INTERVAL_MS));
+    this.#endBefore(1 + Math.floor((Date.now() - this.#startMs) / this.#host.intervalMs));
   }
 
   dropUnsent(): void {
@@ -55,7 +56,7 @@ class LazyRows implements SampleQueue, SchemaTable {
   readFrom(sequence: number, maxBytes: number): readonly QueuedRecord[] {
     const end = Math.min(this.nextSequence, sequence + Math.ceil(maxBytes / 8 / this.#host.seriesCount));
     for (let next = this.firstSequence + this.#made.length; next < end; next++)
-      addToQueue({ queue: this, schemas: this }, this.#host.collect(this.#startMs + next * INTERVAL_MS));
+      addToQueue({ queue: this, schemas: this }, this.#host.collect(this.#startMs + next * this.#host.intervalMs));
     return this.#made.slice(sequence - this.firstSequence, end - this.firstSequence);
   }
 
@@ -95,7 +96,7 @@ export function startLazyAgent(host: BenchHost, clock: Clock, tally: Tally, acce
   const labels = { 'host.name': host.id, 'os.type': process.platform, 'host.arch': process.arch };
   const link = openBrokerLink({
     name: host.id,
-    hello: { agentId: `agent-of-${host.id}` as AgentId, hostId: host.id, labels, intervalMs: INTERVAL_MS },
+    hello: { agentId: `agent-of-${host.id}` as AgentId, hostId: host.id, labels, intervalMs: host.intervalMs },
     hostsAlive: () => [],
     rows: { openBatcher: () => (batcher = newBatcher()), ackThrough: (sequence) => rows.ackThrough(sequence) },
     clients: countSessions(clients.get, tally),
@@ -112,7 +113,7 @@ export function startLazyAgent(host: BenchHost, clock: Clock, tally: Tally, acce
     const knowsOfRows = batcher.backlog;
     rows.sample();
     if (!knowsOfRows) link.recorded();
-  }, INTERVAL_MS);
+  }, host.intervalMs);
   return {
     stop() {
       clearInterval(sampling);

@@ -17,6 +17,8 @@ export interface Target {
   /** What each broker has logged, by its id. */
   logs?(): ReadonlyMap<string, string>;
   stop(): Promise<void>;
+  /** Starts the stopped processes with their data, and does not wait for them. */
+  startAgain(): void;
 }
 
 export interface BrokerCounts {

@@ -1,7 +1,7 @@
 // The certificates of `bench agents`, and requests to its stores.
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { request } from 'node:https';
+import { type Agent, request } from 'node:https';
 import { type AddressInfo, createServer } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
@@ -12,7 +12,7 @@ export const launcher = fileURLToPath(new URL('bin/vedette', packageRoot));
 
 export interface Tls {
   readonly directory: string;
-  /** Asks a server on loopback with the brokers' certificate. Rejects unless the answer is a success. @param posted is sent as JSON. */
+  /** Asks a server on loopback with the brokers' certificate. Rejects unless the answer is a success. @param posted is sent as JSON, unless it is a Buffer. */
   ask(port: number, path: string, posted?: object): Promise<string>;
 }
 
@@ -21,15 +21,16 @@ export function createTls(directory: string): Tls {
   return openTls(directory);
 }
 
-/** Uses the certificates that are in the directory. */
-export function openTls(directory: string): Tls {
+/** Uses the certificates that are in the directory. @param agent false opens a connection for each request. */
+export function openTls(directory: string, agent: Agent | false = false): Tls {
   const [ca, cert, key] = ['ca.crt', 'broker.crt', 'broker.key'].map((name) => readFileSync(`${directory}/${name}`));
   return {
     directory,
     ask: (port, path, posted) =>
       new Promise((resolve, reject) => {
-        const post = posted && { method: 'POST', headers: { 'content-type': 'application/json' } };
-        request({ host: '127.0.0.1', port, path, ca, cert, key, agent: false, timeout: 30_000, ...post })
+        const isBytes = Buffer.isBuffer(posted);
+        const post = posted && { method: 'POST', headers: isBytes ? {} : { 'content-type': 'application/json' } };
+        request({ host: '127.0.0.1', port, path, ca, cert, key, agent, timeout: 30_000, ...post })
           .on('response', (answer) =>
             text(answer).then((body) => {
               if ((answer.statusCode ?? 0) < 300) resolve(body);
@@ -38,7 +39,7 @@ export function openTls(directory: string): Tls {
           )
           .on('timeout', () => reject(new Error(`${path} got no answer`)))
           .on('error', reject)
-          .end(JSON.stringify(posted));
+          .end(isBytes ? posted : JSON.stringify(posted));
       }),
   };
 }

@@ -2,47 +2,68 @@
 import { readFileSync } from 'node:fs';
 import { connect, createSecureContext, type SecureContext } from 'node:tls';
 import type { SeriesDefinition } from '../../src/core/data/model/frame.ts';
+import { promqlLabel, promqlName } from '../../src/core/data/prometheus/names.ts';
 import type { Millis } from '../../src/core/base/ids.ts';
 import type { Clock } from '../../src/streams/time/clock.ts';
+import { programOf } from '../peers/programs.ts';
 import { createRequest, fillRequest, type Request } from '../peers/remote-write.ts';
 import type { Peer } from '../peers/time-series.ts';
 import { listening, start, stop } from '../support/children.ts';
 import type { BenchHost } from './hosts.ts';
-import { INTERVAL_MS, type Tally, type Target } from './target.ts';
+import type { Tally, Target } from './target.ts';
 import { freePorts, type Tls } from './tls.ts';
 
-export async function startVictoria(peer: Peer, directory: string, tls: Tls): Promise<Target> {
-  const [port = 0] = await freePorts(1);
+export async function startVictoria(
+  peer: Peer,
+  directory: string,
+  tls: Tls,
+  options: { readonly port?: number; readonly more?: readonly string[] } = {},
+): Promise<Target> {
+  const port = options.port ?? (await freePorts(1))[0] ?? 0;
   const flags = [
     ...peer.flags(`${directory}/victoria`, `127.0.0.1:${port}`),
     ...['-tls', `-tlsCertFile=${tls.directory}/broker.crt`, `-tlsKeyFile=${tls.directory}/broker.key`],
     // By default it closes each connection after two minutes.
     '-http.connTimeout=24h',
+    ...(options.more ?? []),
   ];
-  const child = start(peer.program, flags, `${directory}/victoria.log`);
+  const boot = () => start(programOf(peer.name), flags, `${directory}/victoria.log`);
+  const processes = [boot()];
   await listening(port);
   const context = createSecureContext({ ca: readFileSync(`${tls.directory}/ca.crt`) });
   return {
-    processes: [child],
+    processes,
     connect: (host, clock, tally) => startSender(host, clock, tally, port, context),
     counts: async () => null,
     async missing({ ackedSamples }) {
       const stored = Number(new RegExp(`^${peer.counter} (\\d+)`, 'm').exec(await tls.ask(port, '/metrics'))?.[1]);
       return stored >= ackedSamples ? '' : `it has ${stored} of ${ackedSamples} samples`;
     },
-    stop: () => stop(child),
+    stop: async () => void (await Promise.all(processes.map((child) => stop(child)))),
+    startAgain: () => void processes.splice(0, 1, boot()),
   };
 }
 
-const plain = (name: string): string => name.replaceAll('.', '_');
+type Label = readonly [name: string, value: string];
 
-function requestOf(host: BenchHost, series: readonly SeriesDefinition[]): Request {
-  const labelSets = series.map(({ metric, labels }) =>
-    Object.entries({ __name__: plain(metric), ...labels, instance: host.id }).map(
-      ([name, value]) => [plain(name), value] as const,
-    ),
+/** Hosts share most of their series, and translating the names each time would slow the generator. */
+const translated = new WeakMap<SeriesDefinition, readonly Label[]>();
+
+/** The names are those that the series has in vedette's PromQL. */
+function labelsOf(series: SeriesDefinition): readonly Label[] {
+  const labels = translated.get(series) ?? [
+    ['__name__', promqlName(series)],
+    ...Object.entries(series.labels).map(([name, value]): Label => [promqlLabel(name), value]),
+  ];
+  translated.set(series, labels);
+  return labels;
+}
+
+export function requestOf(host: BenchHost, series: readonly SeriesDefinition[], rows: number): Request {
+  return createRequest(
+    series.map((one) => [...labelsOf(one), ['instance', host.id]]),
+    rows,
   );
-  return createRequest(labelSets, 1);
 }
 
 /** Writes HTTP itself, because the client of Node.js would need more of the processor than the server. */
@@ -60,16 +81,16 @@ function startSender(host: BenchHost, clock: Clock, tally: Tally, port: number, 
   function send(timestamp: Millis): void {
     if (!tally.isSampling) return;
     const { series, values } = host.collect(timestamp);
-    if (known?.series !== series) known = { series, request: requestOf(host, series) };
+    if (known?.series !== series) known = { series, request: requestOf(host, series, 1) };
     const body = fillRequest(known.request, [timestamp], [{ values }]);
     const head = `POST /api/v1/write HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Encoding: snappy\r\nContent-Length: ${body.length}\r\n\r\n`;
     socket.write(Buffer.concat([Buffer.from(head), body]));
     unanswered.push(timestamp);
     tally.sampledRows++;
-    sendAt(timestamp + INTERVAL_MS);
+    sendAt(timestamp + host.intervalMs);
   }
 
   const sendAt = (timestamp: Millis) => void clock.after(timestamp - clock.now(), () => send(timestamp));
-  sendAt(Math.ceil(clock.now() / INTERVAL_MS) * INTERVAL_MS);
+  sendAt(Math.ceil(clock.now() / host.intervalMs) * host.intervalMs);
   return { stop: () => void socket.destroy() };
 }

@@ -1,6 +1,7 @@
 // Imports a set into VictoriaMetrics, and has it merge all its parts, which is its best case.
 import { HOUR_MS } from '../../src/core/base/text/units.ts';
 import { sleep } from '../support/children.ts';
+import { MISSING } from '../peers/programs.ts';
 import { PEER, startVictoria } from '../support/exporter-client.ts';
 import type { Report } from '../support/figures.ts';
 import { usageOf } from '../support/process-usage.ts';
@@ -21,7 +22,7 @@ export async function startPeerOfMonth(directory: string, port: number): Promise
     '-http.connTimeout=0',
   ];
   const store = await startVictoria(directory, port, more);
-  if (store === null) throw new Error(`--peers needs ${PEER}; Debian's package is victoria-metrics`);
+  if (store === null) throw new Error(`--peers needs ${PEER}, which is ${MISSING}`);
   return store;
 }
 

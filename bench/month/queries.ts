@@ -48,10 +48,17 @@ export function queriesOf({ hours, endMs: filedMs, patterns, hosts }: SampleSet)
   ];
 }
 
+type Point = [time: number, value: string];
+
+interface Series {
+  readonly metric: Record<string, string>;
+  /** An instant query has `value` in place of `values`. */
+  readonly value?: Point;
+  readonly values?: Point[];
+}
+
 interface Answer {
-  readonly data?:
-    | string[]
-    | { readonly result: { readonly metric: Record<string, string>; readonly values: [number, string][] }[] };
+  readonly data?: string[] | { readonly result: Series[] };
   readonly error?: string;
   readonly warnings?: readonly string[];
 }
@@ -68,7 +75,7 @@ export function pointsOf(texts: readonly string[]): { readonly points: Points; r
     const before = points.size;
     if (Array.isArray(data)) for (const name of data) points.set(name, 1);
     else
-      for (const { metric, values } of data.result) {
+      for (const { metric, value: only, values = only ? [only] : [] } of data.result) {
         // VictoriaMetrics keeps the name after more functions.
         const labels = Object.entries(metric).filter(([name]) => name !== '__name__');
         const series = `${panel} ${labels.map(String).sort().join()}`;
@@ -79,8 +86,20 @@ export function pointsOf(texts: readonly string[]): { readonly points: Points; r
   return { points, problem };
 }
 
+/** Either system may choose any of the series that tie. So `topk` is compared by the values of each step, in order. */
+export function byRank(points: Points): Points {
+  const ranks = new Map<string, number>();
+  const ranked = new Map<string, number>();
+  for (const [key, value] of [...points].sort((a, b) => b[1] - a[1])) {
+    const time = key.slice(key.lastIndexOf(' '));
+    ranks.set(time, (ranks.get(time) ?? 0) + 1);
+    ranked.set(`rank ${ranks.get(time)}${time}`, value);
+  }
+  return ranked;
+}
+
 /** VictoriaMetrics stores decimal numbers, and brokers add up in different orders. */
-const TOLERANCE = 1e-9;
+export const TOLERANCE = 1e-9;
 
 /**
  * Returns '' if `found` has all expected points. A list may have more names, because brokers also store samples about themselves.

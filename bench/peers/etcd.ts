@@ -1,6 +1,5 @@
 // Starts three members of etcd on loopback, with their data on disk, for comparison with the Raft benchmarks.
 import type { ChildProcess } from 'node:child_process';
-import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import {
   Client,
@@ -12,6 +11,7 @@ import {
 import { loadSync } from '@grpc/proto-loader';
 import { packageRoot } from '../../src/actors/base/stores/package-root.ts';
 import { listening, sleep, start, stop } from '../support/children.ts';
+import { programOf } from './programs.ts';
 
 const proto = fileURLToPath(new URL('bench/peers/etcd.proto', packageRoot));
 const MEMBERS = [0, 1, 2];
@@ -23,12 +23,6 @@ export interface Etcd {
   put(member: number, value: Buffer, deadlineMs?: number): Promise<boolean>;
   restart(member: number): Promise<void>;
   stop(): Promise<void>;
-}
-
-/** Returns null if etcd is not installed. */
-export function etcdVersion(): string | null {
-  const { status, stdout } = spawnSync('etcd', ['--version'], { encoding: 'utf8' });
-  return status === 0 ? (stdout.split('\n')[0]?.replace('etcd Version: ', '') ?? '') : null;
 }
 
 type Call = (
@@ -59,7 +53,7 @@ export async function startEtcd(directory: string, port: number): Promise<Etcd> 
   const peer = (n: number) => `http://127.0.0.1:${port + 2 * n + 1}`;
   const boot = (n: number, state: 'new' | 'existing') =>
     start(
-      'etcd',
+      programOf('etcd'),
       [
         ...['--name', `n${n}`, '--data-dir', `${directory}/etcd${n}`],
         ...['--listen-client-urls', client(n), '--advertise-client-urls', client(n)],

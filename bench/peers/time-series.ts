@@ -1,59 +1,47 @@
 // VictoriaMetrics and Prometheus. Each runs as one process on loopback, and receives samples by remote write.
-import { spawnSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { listening, start, stop } from '../support/children.ts';
 import type { Batch } from '../support/fleet.ts';
 import type { Lane } from '../support/ingest-load.ts';
 import { diskUsage, readMetrics, type Store } from '../support/store.ts';
+import { type PeerName, programOf } from './programs.ts';
 import { createRemoteWriteEncoder } from './remote-write.ts';
 
 /** The number of parallel requests. The benchmark of vedette has as many sessions with brokers. */
 const LANES = 3;
 
 export interface Peer {
-  readonly name: string;
-  readonly program: string;
-  /** The name of the Debian package. */
-  readonly package: string;
-  readonly versionFlag: string;
+  readonly name: PeerName;
   readonly flags: (data: string, address: string) => readonly string[];
   /** The name of the store's own metric that counts the stored samples. */
   readonly counter: string;
 }
 
-export const timeSeriesPeers: readonly Peer[] = [
-  {
-    name: 'VictoriaMetrics',
-    program: 'victoria-metrics',
-    package: 'victoria-metrics',
-    versionFlag: '-version',
-    flags: (data, address) => [`-storageDataPath=${data}`, `-httpListenAddr=${address}`, '-retentionPeriod=1'],
-    counter: 'vm_rows_added_to_storage_total',
-  },
-  {
-    name: 'Prometheus',
-    program: 'prometheus',
-    package: 'prometheus',
-    versionFlag: '--version',
-    flags: (data, address) => [
-      ...['--config.file=/dev/null', `--storage.tsdb.path=${data}`, `--web.listen-address=${address}`],
-      '--web.enable-remote-write-receiver',
-    ],
-    counter: 'prometheus_tsdb_head_samples_appended_total',
-  },
-];
+export const VICTORIA_METRICS: Peer = {
+  name: 'VictoriaMetrics',
+  flags: (data, address) => [`-storageDataPath=${data}`, `-httpListenAddr=${address}`, '-retentionPeriod=1'],
+  counter: 'vm_rows_added_to_storage_total',
+};
 
-/** Returns null if the program is not installed. */
-export function versionOf({ program, versionFlag }: Peer): string | null {
-  const { status, stdout, stderr } = spawnSync(program, [versionFlag], { encoding: 'utf8' });
-  return status === 0 ? (/\d+\.\d+\.\d+/.exec(stdout + stderr)?.[0] ?? '') : null;
-}
+/** With these flags, VictoriaMetrics computes each answer anew, up to its newest samples. */
+export const UNCACHED = ['-search.disableCache', '-search.latencyOffset=0s', '-search.maxUniqueTimeseries=1000000'];
+
+export const PROMETHEUS: Peer = {
+  name: 'Prometheus',
+  flags: (data, address) => [
+    '--config.file=/dev/null',
+    `--storage.tsdb.path=${data}`,
+    `--web.listen-address=${address}`,
+    '--web.enable-remote-write-receiver',
+  ],
+  counter: 'prometheus_tsdb_head_samples_appended_total',
+};
 
 export async function startPeer(peer: Peer, directory: string, port: number): Promise<Store> {
   mkdirSync(directory, { recursive: true });
   const data = `${directory}/data`;
   const address = `127.0.0.1:${port}`;
-  const child = start(peer.program, peer.flags(data, address), `${directory}/log`);
+  const child = start(programOf(peer.name), peer.flags(data, address), `${directory}/log`);
   await listening(port);
 
   return {

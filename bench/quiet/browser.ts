@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Page } from 'playwright-core';
+import type { BrowserType, Page } from 'playwright-core';
 import { createRealClock } from '../../src/streams/time/real-clock.ts';
 import { withTimeout } from '../../src/streams/time/with-timeout.ts';
 import { quoted } from '../machines/commands.ts';
@@ -25,7 +25,12 @@ export interface Browser {
 }
 
 export const CHROMIUM = process.env['VEDETTE_CHROMIUM'] ?? '/usr/bin/chromium-headless-shell';
-const FLAGS = ['--disable-gpu', '--disable-quic', '--disable-background-networking', '--disable-component-update'];
+export const BROWSER_FLAGS = [
+  '--disable-gpu',
+  '--disable-quic',
+  '--disable-background-networking',
+  '--disable-component-update',
+];
 const PATIENCE_MS = 45_000;
 const TYPING_MS = 3_000;
 /** Without a limit, a whole file would arrive before its download is cancelled. */
@@ -44,15 +49,21 @@ async function readAndCancel(url: string): Promise<void> {
   await reader?.cancel();
 }
 
-export async function openBrowser({ pid }: Outsider, directory: string): Promise<Browser> {
+/** Only a checkout has Playwright. */
+export async function loadChromium(): Promise<BrowserType> {
   const { chromium } = await import('playwright-core').catch(() => {
     throw new Error('it needs the package playwright-core. Run it in a checkout, after npm run setup');
   });
+  return chromium;
+}
+
+export async function openBrowser({ pid }: Outsider, directory: string): Promise<Browser> {
+  const chromium = await loadChromium();
   const executablePath = join(directory, `chromium-${pid}`);
   writeFileSync(executablePath, `#!/bin/sh\nexec nsenter --target=${pid} --all ${quoted(CHROMIUM)} "$@"\n`, {
     mode: 0o700,
   });
-  const browser = await chromium.launch({ executablePath, args: FLAGS, env: { PATH: '/usr/bin:/bin' } });
+  const browser = await chromium.launch({ executablePath, args: BROWSER_FLAGS, env: { PATH: '/usr/bin:/bin' } });
   const context = await browser.newContext({ reducedMotion: 'reduce' });
   context.setDefaultTimeout(PATIENCE_MS);
   let remembered: Set<Pages> | null = null;

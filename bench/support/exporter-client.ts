@@ -1,6 +1,7 @@
 // Sends samples to a store and asks it queries, for all parts of `bench exporters`.
 import { median } from '../flags.ts';
-import { startPeer, timeSeriesPeers, versionOf } from '../peers/time-series.ts';
+import { versionOf } from '../peers/programs.ts';
+import { startPeer, UNCACHED, VICTORIA_METRICS } from '../peers/time-series.ts';
 import { sleep } from './children.ts';
 import type { Request } from './exporter-fleet.ts';
 import { now } from './figures.ts';
@@ -16,17 +17,15 @@ const RETRIES_MAX = 20;
 const QUIET_CORES = 0.06;
 const QUIET_ROUNDS_MAX = 24;
 
-/** Starts VictoriaMetrics without its cache of results. Returns null if it is not installed. */
+/** Starts VictoriaMetrics without its cache of results. Returns null if it is missing. */
 export async function startVictoria(
   directory: string,
   port: number,
   more: readonly string[] = [],
 ): Promise<Store | null> {
-  const victoria = timeSeriesPeers.find(({ name }) => name === PEER);
-  if (victoria === undefined || versionOf(victoria) === null) return null;
-  const uncached = ['-search.disableCache', '-search.latencyOffset=0s', '-search.maxUniqueTimeseries=1000000'];
-  const flags = (data: string, address: string) => [...victoria.flags(data, address), ...uncached, ...more];
-  return startPeer({ ...victoria, flags }, directory, port);
+  if (versionOf(PEER) === null) return null;
+  const flags = (data: string, address: string) => [...VICTORIA_METRICS.flags(data, address), ...UNCACHED, ...more];
+  return startPeer({ ...VICTORIA_METRICS, flags }, directory, port);
 }
 
 export interface AskedRange {

@@ -56,6 +56,10 @@ const GOALS: Readonly<Record<string, readonly string[]>> = {
     '--help and hosts take at most 4 and 8 × the CPU of bare Node.js',
   ],
   programs: ["programs cost at most 0.5 % of a core, and add up to the host's CPU time within 3 %"],
+  query: [
+    '1,000 hosts: the top 10 over 5 min take at most 0.5 × the CPU of VictoriaMetrics, and other queries 1 ×',
+    'names and an empty answer take 10 ms, a page 300 ms, and a restart 5 s; the page Hosts receives 1.5 MB',
+  ],
   explain: ['one host within 100 ms; with --faults, an Avg@5 of 0.98'],
   culprits: ['the culprit is among the first three in 90 % of the faults; at most 5 % of quiet ranges name something'],
   outages: ['95 % are told, each in one message, with a median under a minute, and no false alarm'],

@@ -32,8 +32,8 @@ export interface QueryBench {
 export const RANGE_SECONDS = 300;
 
 /** Adds one row of each host every second, as agents do. */
-function fill({ flags, report }: QueryBench, endMs: number, seconds: number, memoryBytes: number) {
-  const budget = createWindowBudget(() => memoryBytes);
+function fill({ flags, report }: QueryBench, endMs: number, seconds: number) {
+  const budget = createWindowBudget(() => Number.POSITIVE_INFINITY);
   const shards = Array.from({ length: flags.shards }, (_, id) => ({
     id,
     window: createHotWindow(budget),
@@ -57,39 +57,31 @@ function fill({ flags, report }: QueryBench, endMs: number, seconds: number, mem
 export async function benchEngine(bench: QueryBench): Promise<void> {
   const { flags, report } = bench;
   const endMs = Math.floor(Date.now() / 1_000) * 1_000;
-  const plain = fill(bench, endMs, RANGE_SECONDS, Number.POSITIVE_INFINITY);
-  // With twice the rows in the same memory, the ones that are queried are packed.
-  const packed = fill(bench, endMs + RANGE_SECONDS * 1_000, 2 * RANGE_SECONDS, plain.budget.used);
-  const top10 = { k: 10, lowest: false, rest: false };
-  const request = (fn: string, by: string[], stepMs: number | null, top: ReduceRequest['top']): ReduceRequest => ({
+  const { budget, shards } = fill(bench, endMs, RANGE_SECONDS);
+  const request = (fn: string): ReduceRequest => ({
     fn: parseFunction(fn),
     metrics: ['bench_gauge_7'],
     hosts: [],
     labels: {},
-    by,
-    stepMs,
-    top,
+    by: ['host'],
+    stepMs: null,
+    top: { k: 10, lowest: false, rest: false },
     startMs: endMs - (RANGE_SECONDS - 1) * 1_000,
     endMs,
   });
   const clock = createRealClock();
   const threads = createThreadPool({ id: 'pool', clock, inspector: createInspector({ clock }) });
-  const QUERIES: readonly (readonly [string, ReducePool, ReduceRequest, typeof packed?])[] = [
-    ['top 10 by average', threads, request('avg', ['host'], null, top10)],
-    ['top 10 by p95', threads, request('p95', ['host'], null, top10)],
-    ['top 10 by rate', threads, request('rate', ['host'], null, top10)],
-    ['average of all, every 10 s', threads, request('avg', [], 10_000, null)],
-    ['average of each host, every 10 s', threads, request('avg', ['host'], 10_000, null)],
-    ['top 10 by average, in TypeScript, in the loop', createInlinePool(reduce), request('avg', ['host'], null, top10)],
-    ['packed rows: top 10 by average', threads, request('avg', ['host'], null, top10), packed],
-    ['packed rows: top 10 by rate', threads, request('rate', ['host'], null, top10), packed],
+  const QUERIES: readonly (readonly [string, ReducePool, ReduceRequest])[] = [
+    ['top 10 by average', threads, request('avg')],
+    ['top 10 by p95', threads, request('p95')],
+    ['top 10 by average, in TypeScript, in the loop', createInlinePool(reduce), request('avg')],
   ];
 
   report.heading(
     `${flags.hosts.toLocaleString('en')} hosts × ${flags.metrics} metrics, ${RANGE_SECONDS} s`,
     '   median       p99   in the loop',
   );
-  for (const [name, pool, query, { budget, shards } = plain] of QUERIES) {
+  for (const [name, pool, query] of QUERIES) {
     const { reduce: run } = createReader({ budget, pool });
     const latencies: number[] = [];
     const inLoop: number[] = [];

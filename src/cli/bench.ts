@@ -24,7 +24,8 @@ const BENCHES: Readonly<Record<string, string>> = {
   series: 'memory of one broker with 200,000 series of one target',
   scrape: 'one agent that scrapes 300 targets with 1,000 series each',
   import: 'a day of node_exporters from Prometheus, beside live samples',
-  query: 'aggregates and the top k',
+  query: 'queries, pages and a restart, with an hour of rows from 100 and 1,000 agents; needs Chromium',
+  'one-schema': 'aggregates and the top k of hosts that all have the same series',
   explain: 'the series that changed: speed, and the rank of real faults',
   promql: 'every PromQL function at its limits, while rows are acknowledged',
   'many-series': 'range queries and topk over thousands of imported series',
@@ -60,15 +61,15 @@ const V8: Readonly<Record<string, readonly string[]>> = {
 const CLUSTER_FLAGS = {
   hosts: {
     value: 'N',
-    help: 'ingest, ingest-history, query, push, history, exporters, scrape, import, explain: hosts (default 1000; push 100; exporters and import 30; scrape 300; explain 20)',
+    help: 'ingest, ingest-history, query, one-schema, push, history, exporters, scrape, import, explain: hosts (default 1000; query 100, then 1000; push 100; exporters and import 30; scrape 300; explain 20)',
   },
   metrics: {
     value: 'N',
-    help: 'ingest, query, push, history, explain: metrics of each host (default 60; push and history 10; explain 200)',
+    help: 'ingest, one-schema, push, history, explain: metrics of each host (default 60; push and history 10; explain 200)',
   },
   shards: {
     value: 'N',
-    help: 'agents, overload, surge, ingest, query, push, history, exporters, import: shards of the cluster (default 16)',
+    help: 'agents, overload, surge, ingest, query, one-schema, push, history, exporters, import: shards of the cluster (default 16)',
   },
 } satisfies Flags;
 const AGENT_FLAGS = {
@@ -76,7 +77,11 @@ const AGENT_FLAGS = {
     value: 'N',
     help: 'agents, overload, surge, small-fleet: agents (default 300; overload 500; surge 3000; small-fleet 10)',
   },
-  brokers: { value: 'N', variable: 'VEDETTE_BROKER_COUNT', help: 'agents, import: brokers (default 3; import 1)' },
+  brokers: {
+    value: 'N',
+    variable: 'VEDETTE_BROKER_COUNT',
+    help: 'agents, import, query: brokers (default 3; import and query 1)',
+  },
   phase: { value: 'in|out', help: 'agents: whether all hosts sample at the full second (default in)' },
   warm: { value: 'S', help: 'agents: duration of the warm-up (default 20)' },
 } satisfies Flags;
@@ -110,7 +115,7 @@ const EXPORTER_FLAGS = {
   record: { value: 'S', help: 'exporters: time for which this machine is recorded for the month (default 300)' },
   port: {
     value: 'N',
-    help: 'exporters, series, import, many-series, backup: the first of the ports that it uses (default 19400)',
+    help: 'exporters, series, import, many-series, query, backup: the first of the ports that it uses (default 19400)',
   },
   churn: { value: 'PERCENT', help: 'exporters: series that get a new label every ten minutes (default 0)' },
 } satisfies Flags;
@@ -156,8 +161,11 @@ const OTHER_FLAGS: Flags = {
 const SCRAPE_FLAGS: Flags = {
   changing: { value: 'N', help: 'scrape: series of each page that are replaced at each scrape (default 0)' },
 };
-const NODE_FLAGS: Flags = {
-  interval: { value: 'S', help: 'node-metrics: time between two scrapes (default 15)' },
+const INTERVAL_FLAGS: Flags = {
+  interval: {
+    value: 'S',
+    help: 'node-metrics: time between two scrapes (default 15); query: between two rows of a host, up to 4 (default 1)',
+  },
 };
 /** Flags that only some benchmarks take. */
 const OWN_FLAGS: Readonly<Record<string, Flags>> = {
@@ -181,9 +189,16 @@ const OWN_FLAGS: Readonly<Record<string, Flags>> = {
   idle: OTHER_FLAGS,
   outages: OUTAGE_FLAGS,
   quiet: { minutes: EXPORTER_FLAGS.minutes, ...QUIET_FLAGS },
-  'node-metrics': NODE_FLAGS,
+  'node-metrics': INTERVAL_FLAGS,
   'many-series': { port: EXPORTER_FLAGS.port, ...DAY_FLAGS },
-  query: CLUSTER_FLAGS,
+  query: {
+    hosts: CLUSTER_FLAGS.hosts,
+    shards: CLUSTER_FLAGS.shards,
+    brokers: AGENT_FLAGS.brokers,
+    port: EXPORTER_FLAGS.port,
+    ...INTERVAL_FLAGS,
+  },
+  'one-schema': CLUSTER_FLAGS,
   explain: { hosts: CLUSTER_FLAGS.hosts, metrics: CLUSTER_FLAGS.metrics, ...EXPLAIN_FLAGS },
   history: CLUSTER_FLAGS,
   'fleet-files': { hosts: CLUSTER_FLAGS.hosts },
@@ -207,7 +222,7 @@ const SOME_FLAGS: Flags = {
   ...OTHER_FLAGS,
   ...OUTAGE_FLAGS,
   ...QUIET_FLAGS,
-  ...NODE_FLAGS,
+  ...INTERVAL_FLAGS,
   ...SCRAPE_FLAGS,
 };
 
