@@ -64,7 +64,8 @@ test('gives the same rows and types from Parquet, from a half converted history 
 });
 
 test('reads the newer of two copies of a shard, in whichever order they are named', async () => {
-  const [older, newer] = [tempDirectory('sql-older'), tempDirectory('sql-newer')];
+  const older = tempDirectory('sql-older');
+  const newer = tempDirectory('sql-newer');
   await storeParts(openHistory(older), 1, 1);
   await storeParts(openHistory(newer), 1, 3);
   const count = 'select count(*) as n from samples';
