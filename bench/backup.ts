@@ -10,7 +10,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { until } from '../scenarios/engine/live/until.ts';
 import type { Json } from '../src/actors/base/api/table/json.ts';
-import { crc32c } from '../src/core/base/crc32c.ts';
+import { crc32c } from '../src/actors/base/stores/native-functions.ts';
 import { historyFile } from '../src/core/data/history/files.ts';
 import { fromPromqlLabels } from '../src/core/data/prometheus/series.ts';
 import { HOUR_MS, sizeText } from '../src/core/base/text/units.ts';

@@ -34,10 +34,9 @@ function snapshotMessages(): Promise<string> {
 /** Replaces the few parts of Node that the simulator uses, and adds `virtual:raft-chart`, which is drawn when the lab is built. */
 const modules: Readonly<Record<string, () => string | Promise<string>>> = {
   'node:os': () => 'export const constants = { errno: { EDQUOT: 122 } };',
-  'native-functions': () => 'export const nativeWriteDurably = null;',
-  // The package is native code. Any checksum serves here, because no other program reads the simulated disks.
-  '@node-rs/crc32': () =>
-    'export const crc32c = (bytes, seed) => ~bytes.reduce((sum, byte) => Math.imul(sum ^ byte, 16777619), ~seed) >>> 0;',
+  'native-functions': () =>
+    `export { crc32c } from ${JSON.stringify(path('../src/core/base/crc32c.ts'))};
+     export const nativeWriteDurably = null;`,
   proto: snapshotMessages,
   'virtual:raft-chart': async () => {
     const chart = describeChart(raftMachine);

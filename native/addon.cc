@@ -9,6 +9,7 @@ void AddFunction(napi_env env, napi_value exports, const char* name, napi_callba
 NAPI_MODULE_INIT() {
   AddBlockBytes(env, exports);
   AddClock(env, exports);
+  AddCrc32c(env, exports);
   AddAccept(env, exports);
   AddReadCached(env, exports);
   AddReduce(env, exports);

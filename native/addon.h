@@ -7,6 +7,7 @@ void AddFunction(napi_env env, napi_value exports, const char* name, napi_callba
 
 void AddBlockBytes(napi_env env, napi_value exports);
 void AddClock(napi_env env, napi_value exports);
+void AddCrc32c(napi_env env, napi_value exports);
 void AddAccept(napi_env env, napi_value exports);
 void AddReadCached(napi_env env, napi_value exports);
 void AddReduce(napi_env env, napi_value exports);

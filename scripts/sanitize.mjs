@@ -10,7 +10,7 @@ setUp('start', 'tests');
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const addon = 'dist/native/sanitized.node';
-const tests = ['storage/blocks', 'storage/columns', 'base/node-disk', 'query/reduce'];
+const tests = ['storage/blocks', 'storage/columns', 'base/crc32c', 'base/node-disk', 'query/reduce'];
 
 function fail(message) {
   process.stderr.write(`✘ ${message}\n`);

@@ -38,7 +38,7 @@ const CLIENT_FOR_NODE = 'src/client/node.ts';
 const CLIENT_IMPORTS = ['rxjs', 'src/core/data/protocols/wire-reader.ts'];
 /** Folders without I/O, with the packages that they may import. */
 const PURE_PACKAGES = {
-  'src/core': ['@node-rs/crc32', '@prometheus-io/lezer-promql', 're2js'],
+  'src/core': ['@prometheus-io/lezer-promql', 're2js'],
   'src/machines': ['xstate'],
 };
 /** Only these files may import the generated messages. */

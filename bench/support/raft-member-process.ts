@@ -11,7 +11,7 @@ import { createNodeDisk } from '../../src/actors/base/stores/disk/node-disk.ts';
 import { raftDefinition } from '../../src/actors/transports/grpc/grpc-definitions.ts';
 import { createGrpcPeers } from '../../src/actors/transports/grpc/grpc-peers.ts';
 import type { PeerServerStream } from '../../src/actors/transports/grpc/peer-lanes.ts';
-import { crc32c } from '../../src/core/base/crc32c.ts';
+import { crc32c } from '../../src/actors/base/stores/native-functions.ts';
 import type { BrokerId } from '../../src/core/base/ids.ts';
 import { createInspector } from '../../src/streams/charts/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';

@@ -56,21 +56,9 @@ const withPlainExports = {
   },
 };
 
-/** Dashboards and most commands share code that can compute checksums, but never do. The package would cost each of them 3 MB. */
-const withLazyChecksums = {
-  name: 'with-lazy-checksums',
-  transform: {
-    filter: { id: /crc32c\.ts$/ },
-    handler(code) {
-      const lazy = `let loaded; const ofAll = (bytes, seed) => (loaded ??= require('@node-rs/crc32').crc32c)(bytes, seed);`;
-      return { code: code.replace(/^import .*$/m, lazy), map: null };
-    },
-  },
-};
-
 const options = {
   ...BUNDLE_OPTIONS,
-  plugins: [withoutUnusedMethods, withPlainExports, withLazyChecksums, ...BUNDLE_OPTIONS.plugins],
+  plugins: [withoutUnusedMethods, withPlainExports, ...BUNDLE_OPTIONS.plugins],
   // Tests and benchmarks change limits before the program starts.
   input: { main: 'src/cli/main.ts', limits: 'src/core/base/limits.ts' },
   output: {

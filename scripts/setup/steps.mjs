@@ -49,7 +49,8 @@ async function writeTypes() {
   await runNode('node_modules/typescript/bin/tsc', '-p', 'tsconfig.client.json');
 }
 
-const WITHOUT_ADDON = 'aggregates run in TypeScript, several times slower, and writes are synced in two steps';
+const WITHOUT_ADDON =
+  'checksums and aggregates run in TypeScript, several times slower, and writes are synced in two steps';
 
 function whyNoAddon() {
   if (process.platform === 'win32') return `Windows has no native addon: ${WITHOUT_ADDON}.`;

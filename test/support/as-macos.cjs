@@ -21,7 +21,13 @@ for (const calls of [fs, fs.promises])
   }
 Module.syncBuiltinESMExports();
 
-// esbuild and DuckDB choose a package by the platform, but only their builds for Linux can run here.
+// esbuild, DuckDB and Snappy choose a package by the platform, but only their builds for Linux can run here.
 const resolveFilename = Module._resolveFilename;
 Module._resolveFilename = (name, ...rest) =>
-  resolveFilename.call(Module, name.replace(/^(@esbuild\/|@duckdb\/node-bindings-)darwin-/, '$1linux-'), ...rest);
+  resolveFilename.call(
+    Module,
+    name
+      .replace(/^(@esbuild\/|@duckdb\/node-bindings-)darwin-/, '$1linux-')
+      .replace(/^(@napi-rs\/snappy-)darwin-(\w+)/, '$1linux-$2-gnu'),
+    ...rest,
+  );

@@ -3,7 +3,7 @@ import { compressSnappy } from '../../actors/base/stores/snappy.ts';
 import type { AdminClient } from '../../actors/transports/grpc/admin-client.ts';
 import { callDefinition } from '../../actors/transports/grpc/grpc-definitions.ts';
 import { beginningOf, httpRequest, type HttpResponse } from '../../actors/transports/outgoing/http-client.ts';
-import { crc32c } from '../../core/base/crc32c.ts';
+import { crc32c } from '../../actors/base/stores/native-functions.ts';
 import { describeError, invalidArgument, unavailable, VedetteError } from '../../core/base/errors.ts';
 import type { Millis } from '../../core/base/ids.ts';
 import { isObject } from '../../core/base/is-object.ts';

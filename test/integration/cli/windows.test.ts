@@ -21,6 +21,8 @@ function startWine(): Laptop {
   Object.assign(process.env, {
     WINEPREFIX: prefix,
     WINEDEBUG: '-all',
+    // A checkout on Windows has no addon, but this one has that of Linux.
+    VEDETTE_NATIVE: '0',
     WINEDLLOVERRIDES: 'mscoree=;mshtml=;winemenubuilder.exe=',
   });
   spawnSync(wine, ['winecfg', '-v', 'win10'], { stdio: 'ignore' });

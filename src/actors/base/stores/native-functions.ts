@@ -2,6 +2,8 @@
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
+import { crc32c as portableCrc32c } from '../../../core/base/crc32c.ts';
+import type { Crc32c } from '../../../core/data/raft-log/log-format.ts';
 import { describeError } from '../../../core/base/errors.ts';
 import type { Unpack } from '../../../core/data/blocks/column.ts';
 import { KINDS } from '../../../core/data/compute/functions.ts';
@@ -47,6 +49,7 @@ export type KernelClock = Readonly<
 >;
 
 interface Addon {
+  crc32c(bytes: Uint8Array, seed: number): number;
   /** See native/reduce_binding.cc. */
   reduce(
     numbers: Float64Array,
@@ -96,6 +99,16 @@ function reduceBy(addon: Addon, job: Job): Reduced {
   return addon.reduce(Float64Array.from(numbers), slabs, headers, hosts, schemas, columns, groupOfSeries);
 }
 
+/** For fewer bytes, the call into the addon takes longer than the checksum. */
+const NATIVE_BYTES_MIN = 128;
+
+function crc32cBySize(addon: Addon): Crc32c {
+  return (bytes, seed = 0, from = 0, to = bytes.length) => {
+    if (to - from < NATIVE_BYTES_MIN) return portableCrc32c(bytes, seed, from, to);
+    return addon.crc32c(from === 0 && to === bytes.length ? bytes : bytes.subarray(from, to), seed);
+  };
+}
+
 const { addon, problem } = load();
 
 /** Why an addon that should be there cannot be loaded. Brokers and agents log it when they start. */
@@ -103,6 +116,8 @@ export const addonProblem = problem;
 
 /** False if the addon cannot be loaded, or is turned off with VEDETTE_NATIVE=0. */
 export const isNative = addon !== null;
+
+export const crc32c: Crc32c = addon === null ? portableCrc32c : crc32cBySize(addon);
 
 /** Null without the addon; core/data/compute/reduce.ts does the same. */
 export const nativeReduce: Reduce | null = addon === null ? null : (job) => reduceBy(addon, job);

@@ -1,6 +1,6 @@
 import { openRecovery, type Recovery } from '../../../actors/cluster/control/recovery.ts';
 import { createNodeDisk } from '../../../actors/base/stores/disk/node-disk.ts';
-import { crc32c } from '../../../core/base/crc32c.ts';
+import { crc32c } from '../../../actors/base/stores/native-functions.ts';
 import type { BrokerId, ClusterId } from '../../../core/base/ids.ts';
 import { createRandom } from '../../../streams/random.ts';
 import { createRealClock } from '../../../streams/time/real-clock.ts';

@@ -5,7 +5,7 @@ import { isSystemError, isUnwritable, type Disk } from '../../../actors/base/sto
 import { dropStaleTails, withTailOf, withTails } from '../../../actors/base/stores/queue/queue-tails.ts';
 import { openQueue } from '../../../actors/base/stores/queue/queue.ts';
 import { createWaitingDisk } from '../../../actors/base/stores/disk/waiting-disk.ts';
-import { crc32c } from '../../../core/base/crc32c.ts';
+import { crc32c } from '../../../actors/base/stores/native-functions.ts';
 import { describeError } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { fail } from '../../common/process/process.ts';

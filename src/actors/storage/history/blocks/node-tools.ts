@@ -1,10 +1,9 @@
 // The tools for blocks in Node.js.
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
-import { crc32c } from '../../../../core/base/crc32c.ts';
 import type { Unpack } from '../../../../core/data/blocks/column.ts';
 import type { BlockTools } from '../../../../core/data/blocks/format.ts';
 import { unpackColumn } from '../../../../core/data/blocks/unpack-column.ts';
-import { nativeUnpack } from '../../../base/stores/native-functions.ts';
+import { crc32c, nativeUnpack } from '../../../base/stores/native-functions.ts';
 
 /** The addon is used for at least this many values. For fewer, the call costs more than it saves. */
 const NATIVE_VALUES_MIN = 12;

@@ -2,7 +2,7 @@
 // is read.
 import { createReadStream } from 'node:fs';
 import { basename } from 'node:path';
-import { crc32c } from '../../../../core/base/crc32c.ts';
+import { crc32c } from '../../../base/stores/native-functions.ts';
 import { describeError, VedetteError } from '../../../../core/base/errors.ts';
 import { parseHistoryFile } from '../../../../core/data/history/files.ts';
 import { limits } from '../../../../core/base/limits.ts';

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { readSync } from 'node:fs';
 import { basename } from 'node:path';
-import { crc32c } from '../../../../core/base/crc32c.ts';
+import { crc32c } from '../../../../actors/base/stores/native-functions.ts';
 import { describeError, VedetteError } from '../../../../core/base/errors.ts';
 import { parseHistoryFile } from '../../../../core/data/history/files.ts';
 import type { Millis } from '../../../../core/base/ids.ts';
