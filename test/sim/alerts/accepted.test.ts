@@ -209,7 +209,7 @@ test('what cannot be normal is refused, with what to do instead', async () => {
   const { news, accept, acceptable, accepted, call, agent, cluster } = await watched(values);
   await call('alerts/rules/busy', 'PUT', { metric: 'load', threshold: 5 });
   await news(60);
-  await assert.rejects(accept('daemon'), /Only a job can be normal.*upgrade the agent/);
+  await assert.rejects(accept('daemon'), /Only a job can be normal.*vedette alerts silence/);
   await assert.rejects(accept('many'), /many things are wrong at once.*alerts silence/);
   await assert.rejects(accept('busy'), /alerts silence.*change its rule.*alerts end/);
   await assert.rejects(accept('nothing'), /there is no alert/);
