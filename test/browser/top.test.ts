@@ -269,7 +269,7 @@ test('the heat map and a search by labels say when a shard is missing', async ({
   try {
     await page.goto(`${cluster.url}/hosts?as=heat`);
     await page.getByText(`Incomplete: ${reason}`).waitFor();
-    for (const path of ['/', '/compare']) {
+    for (const path of ['/hosts', '/compare']) {
       await page.goto(`${cluster.url}${path}?q=role%3Dnas`);
       await page.getByText(`Some hosts may be missing: ${reason}`).waitFor();
     }

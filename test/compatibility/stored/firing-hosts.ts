@@ -37,6 +37,7 @@ export function diskWith({ clock }: World, files: FiringState['files']): MemoryD
     const file = disk.open(path, 'create');
     file.writeSync(Buffer.from(bytes, 'base64'), 0);
     file.syncSync();
+    disk.syncDirectory(path.slice(0, path.lastIndexOf('/')));
   }
   return disk;
 }
