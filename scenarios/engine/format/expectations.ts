@@ -198,10 +198,11 @@ export const expectation: Codec<Expectation> = {
     }
     if (second !== undefined)
       throw new FieldError([...path, second], `needs its own item in the list; this item is ${name}`);
+    const expectation = shapes[name].read(value, path);
     const parts = Object.entries(value).map(([key, setting]) =>
       setting === true ? key : `${key}: ${Array.isArray(setting) && setting.length === 0 ? '[]' : String(setting)}`,
     );
-    return { expect: name, ...shapes[name].read(value, path), text: parts.join(', ') } as Expectation;
+    return { expect: name, ...expectation, text: parts.join(', ') } as Expectation;
   },
   write: ({ text: _, expect, ...rest }) => (shapes[expect] as Codec<unknown>).write(rest),
 };

@@ -50,7 +50,7 @@ async function runSql(values: Values): Promise<number> {
     try {
       const rows = await query(disk, connection, shards, sql);
       process.stdout.write(values.switch('json') ? rows.map((row) => jsonLine(row)).join('') : tableOf(rows));
-      return missingIn(shards).every((file) => isAccepted(disk, file)) || values.switch('partial') ? 0 : 1;
+      return missingIn(shards).every(({ isAccepted }) => isAccepted) || values.switch('partial') ? 0 : 1;
     } catch (error) {
       if (attempt === ATTEMPTS || filesOf(shards).every(({ path }) => disk.exists(path))) throw error;
     }
@@ -77,9 +77,6 @@ const filesOf = (shards: readonly ListedShard[]): ListedFile[] =>
 
 const missingIn = (shards: readonly ListedShard[]): ListedFile[] =>
   shards.flatMap(({ raw, minute }) => [...raw.missing, ...minute.missing]);
-
-const isAccepted = (disk: Disk, { path }: ListedFile): boolean =>
-  path.endsWith('.damaged') && disk.exists(path.replace(/damaged$/, 'accepted'));
 
 function describeFiles(shards: readonly ListedShard[]): void {
   for (const { path } of missingIn(shards)) hint(`the rows of ${path} are missing`);

@@ -10,6 +10,7 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { invalidArgument, systemCode } from '../../../core/base/errors.ts';
 import { checkJsonSize } from '../../../core/base/text/json-size.ts';
+import { isObject } from '../../../core/base/is-object.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { sizeText } from '../../../core/base/text/units.ts';
 import { withTerm } from '../../../streams/charts/inspector.ts';
@@ -166,7 +167,8 @@ const damaged = (path: string) => invalidArgument('file', `${path} is not a reco
 
 function hasAllLists(stored: Partial<Stored>): boolean {
   const { texts, charts, machines, transitions, messages, faults, failures = [], noMajority = [] } = stored;
-  const areRows = (rows: unknown) => Array.isArray(rows) && rows.every((row) => Array.isArray(row));
+  const isRow = (row: unknown) => Array.isArray(row) && !row.some(isObject);
+  const areRows = (rows: unknown) => Array.isArray(rows) && rows.every(isRow);
   return (
     Array.isArray(texts) &&
     Array.isArray(charts) &&

@@ -10,6 +10,8 @@ import { markedIn } from './missing-files.ts';
 export interface ListedFile extends HistoryFile {
   readonly path: string;
   readonly isLasting: boolean;
+  /** True if the file is missing, and an admin has accepted its loss. */
+  readonly isAccepted?: boolean;
 }
 
 interface ListedLevel {
@@ -36,6 +38,7 @@ function listShard(found: OldShard): ListedShard {
       ...file,
       path: `${blocksPath}/${file.name}${ending}`,
       isLasting,
+      ...(ending !== '' && { isAccepted: names.includes(`${file.name}.accepted`) }),
     });
     const { current } = sortFiles([
       ...filesIn(names).map((file) => listed(file)),
