@@ -20,7 +20,7 @@ for (const release of RELEASES.slice(RELEASES.indexOf('0.5.0')))
     const text = gunzipSync(readFileSync(join(HERE, release, 'symptoms.json.gz'))).toString();
     const { nowMs, files, ...before } = JSON.parse(text) as Outage;
     const sent = before.alerts.filter(({ notified }) => notified.length > 0);
-    assert.equal(before.alerts.length - sent.length, 4);
+    assert.equal(before.alerts.length - sent.length, release === '0.5.0' ? 4 : 3);
 
     const told: string[] = [];
     const options = { brokers: 1, shards: 1, replicas: 1, seed: 2 };

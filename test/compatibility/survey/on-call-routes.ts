@@ -85,7 +85,8 @@ export async function surveyLogs(call: Call): Promise<void> {
 export function journalIn(work: string): Record<string, string> {
   const bin = join(work, 'bin');
   const fields = '"_SYSTEMD_UNIT":"app.service","PRIORITY":"3","MESSAGE":"it fails"';
-  const script = `#!/bin/sh\necho '{${fields},"__REALTIME_TIMESTAMP":"'$(($(date +%s) - 10))'000000"}'\n`;
+  const names = 'case "$*" in *--field=*) echo app.service; exit;; esac';
+  const script = `#!/bin/sh\n${names}\necho '{${fields},"__REALTIME_TIMESTAMP":"'$(($(date +%s) - 10))'000000"}'\n`;
   mkdirSync(bin);
   writeFileSync(join(bin, 'journalctl'), script, { mode: 0o755 });
   return { VEDETTE_LOGS: '*', PATH: `${bin}:${process.env['PATH']}` };
