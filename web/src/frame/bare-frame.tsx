@@ -3,6 +3,7 @@ import type { JSX } from 'solid-js';
 import './colours.css';
 import './base.css';
 import '../parts/parts.css';
+import '../answers/answers.css';
 import './frame.css';
 import { Brand } from './brand.tsx';
 import { ThemeButton } from './theme-button.tsx';

@@ -4,6 +4,7 @@ import { link, path } from './address.ts';
 import './colours.css';
 import './base.css';
 import '../parts/parts.css';
+import '../answers/answers.css';
 import './frame.css';
 import './navigation.css';
 import { Brand } from './brand.tsx';

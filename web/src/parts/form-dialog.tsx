@@ -1,7 +1,9 @@
 // A dialog with labelled fields, for silences and receivers. It stays open and shows the reason if saving fails.
 import { createSignal, For, type JSX, onMount, Show } from 'solid-js';
 import { Portal } from 'solid-js/web';
-import { type Json, messageOf } from './api.ts';
+import { type Attempt, createChange } from '../answers/change.ts';
+import type { Labels } from '../answers/words.ts';
+import type { Json } from './api.ts';
 import { count } from './format.ts';
 import { Problem } from './problem.tsx';
 import './form-dialog.css';
@@ -34,31 +36,26 @@ export function FormDialog(props: {
   title: string;
   action: string;
   /** Resolves to warnings about what it has saved, and perhaps the alerts that this selects. The dialog shows them before it closes. */
-  save: () => Promise<readonly string[] | Saved>;
+  save: (attempt: Attempt) => Promise<readonly string[] | Saved>;
+  /** For the fields that the server's errors name. */
+  labels?: Labels;
   onClose: () => void;
   children: JSX.Element;
 }) {
   let dialog!: HTMLDialogElement;
-  const [problem, setProblem] = createSignal<string | null>(null);
+  const saving = createChange((_: void, attempt) => props.save(attempt), props.labels);
+  const { problem } = saving;
   const [saved, setSaved] = createSignal<Saved | null>(null);
   const warnings = () => saved()?.warnings ?? [];
-  const [isSaving, setSaving] = createSignal(false);
   onMount(() => dialog.showModal());
 
   async function submit(event: Event): Promise<void> {
     event.preventDefault();
-    if (isSaving()) return;
-    setSaving(true);
-    setProblem(null);
-    try {
-      const answer = await props.save();
-      const result: Saved = 'warnings' in answer ? answer : { warnings: answer };
-      if (result.warnings.length === 0 && !result.matching?.of) dialog.close();
-      else setSaved(result);
-    } catch (error) {
-      setProblem(messageOf(error));
-    }
-    setSaving(false);
+    const done = await saving.run();
+    if (done === undefined) return;
+    const result: Saved = 'warnings' in done.result ? done.result : { warnings: done.result };
+    if (result.warnings.length === 0 && !result.matching?.of) dialog.close();
+    else setSaved(result);
   }
 
   return (
@@ -79,7 +76,7 @@ export function FormDialog(props: {
               {saved() === null ? 'Cancel' : 'Close'}
             </button>
             <Show when={saved() === null}>
-              <button type="submit" class="primary">
+              <button type="submit" class="primary" aria-busy={saving.isUnderWay()}>
                 {props.action}
               </button>
             </Show>

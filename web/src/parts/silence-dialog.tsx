@@ -1,6 +1,7 @@
 // The dialog for a new silence: what it selects, and when it is in effect.
 import { createSignal, For, Show } from 'solid-js';
 import { createStore } from 'solid-js/store';
+import type { Attempt } from '../answers/change.ts';
 import { type Json, request } from './api.ts';
 import { Checkbox } from './checkbox.tsx';
 import { Field, FormDialog, labelsIn, MATCHERS_HINT, matchersIn, namesIn } from './form-dialog.tsx';
@@ -31,9 +32,9 @@ export function SilenceDialog(props: { hosts: string; onClose: () => void }) {
     return { weekly: { days: chosen, from, to: to === '00:00' ? '24:00' : to, zone } };
   }
 
-  async function save(): Promise<Json<'SavedSilence'>> {
+  async function save({ id }: Attempt): Promise<Json<'SavedSilence'>> {
     const selection = { hosts: namesIn(form.hosts), rules: namesIn(form.rules), labels: labelsIn(form.labels) };
-    const body = { ...selection, matchers: matchersIn(form.matchers), ...timeFields(), why: form.why };
+    const body = { id, ...selection, matchers: matchersIn(form.matchers), ...timeFields(), why: form.why };
     return request('POST /api/v1/silences', { body });
   }
 

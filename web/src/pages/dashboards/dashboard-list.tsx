@@ -1,21 +1,22 @@
 // The list of saved dashboards.
 import { For, Show } from 'solid-js';
-import { Problem } from '../../parts/problem.tsx';
 import './dashboards.css';
 import { link } from '../../frame/address.ts';
-import { request } from '../../parts/api.ts';
+import { lastValue } from '../../answers/answer.ts';
+import { Answered } from '../../answers/answered.tsx';
+import { createRouteAnswer } from '../../answers/read.ts';
 import { DeleteButton } from '../../parts/delete-button.tsx';
 import { count, inOrder } from '../../parts/format.ts';
 import { createLongList } from '../alerts/long-list.tsx';
 import { ImportButton } from './import-button.tsx';
-import { createStored, dashboardPath, deleteDashboard } from './stored.ts';
+import { dashboardPath, deleteDashboard } from './stored.ts';
 import { may } from '../../store/session.ts';
 
 const SHOWN = 50;
 
 export function DashboardList() {
-  const stored = createStored(() => request('GET /api/v1/dashboards'));
-  const all = () => stored.answer()?.dashboards.toSorted((a, b) => inOrder(a.name, b.name)) ?? [];
+  const listed = createRouteAnswer('GET /api/v1/dashboards', { everyMs: 10_000, rowKey: 'name' });
+  const all = () => lastValue(listed())?.dashboards.toSorted((a, b) => inOrder(a.name, b.name)) ?? [];
   const list = createLongList(
     all,
     ({ name, title = '', description, hosts }) => `${name} ${title} ${description} ${hosts.join()}`,
@@ -26,7 +27,7 @@ export function DashboardList() {
       <div class="head">
         <h1>Dashboards</h1>
         <Show when={may('operator')}>
-          <ImportButton listed={all()} onDone={() => void stored.load()} />
+          <ImportButton listed={all()} onDone={() => void listed.refresh()} />
         </Show>
         <Show when={all().length > 0}>
           <div class="controls">
@@ -37,40 +38,48 @@ export function DashboardList() {
           </div>
         </Show>
       </div>
-      <Problem text={stored.problem()} />
-      <Show when={stored.answer()?.dashboards.length === 0}>
-        <section class="card empty">
-          <h2>No dashboard is saved yet</h2>
-          <Show when={may('operator')} fallback={<p class="muted">An operator or an admin can add one.</p>}>
-            <p class="muted">
-              Draw a query in <a href={link('/explore')}>Explore</a>, and choose Save. Or drop a file of vedette or
-              Grafana here, or apply it:
-            </p>
-            <code>vedette dashboards apply FILE</code>
-          </Show>
-        </section>
-      </Show>
-      <Show when={all().length > 0}>
-        <ul class="card dashboard-list">
-          <For each={list.shown()} fallback={<li class="muted">No dashboard matches.</li>}>
-            {({ name, description, hosts, panelCount }) => (
-              <li>
-                <a href={link(dashboardPath(name))}>{name}</a>
-                <span class="muted small">
-                  {[count(panelCount, 'panel'), hosts.join(', '), description].filter(Boolean).join(' · ')}
-                </span>
-                <DeleteButton
-                  needs="operator"
-                  label={`Delete ${name}`}
-                  question={`Delete the dashboard ${name}?`}
-                  onDelete={() => stored.change(() => deleteDashboard(name))}
-                />
-              </li>
-            )}
-          </For>
-        </ul>
-        <list.More />
-      </Show>
+      <Answered answer={listed()} what="the dashboards" isNone={() => all().length === 0} none={<NoDashboards />}>
+        {() => (
+          <>
+            <ul class="card dashboard-list">
+              <For each={list.shown()} fallback={<li class="muted">No dashboard matches.</li>}>
+                {(one) => (
+                  <li>
+                    <a href={link(dashboardPath(one.name))}>{one.name}</a>
+                    <span class="muted small">
+                      {[count(one.panelCount, 'panel'), one.hosts.join(', '), one.description]
+                        .filter(Boolean)
+                        .join(' · ')}
+                    </span>
+                    <DeleteButton
+                      needs="operator"
+                      label={`Delete ${one.name}`}
+                      question={`Delete the dashboard ${one.name}?`}
+                      onDelete={() => deleteDashboard(one.name)}
+                    />
+                  </li>
+                )}
+              </For>
+            </ul>
+            <list.More />
+          </>
+        )}
+      </Answered>
     </>
+  );
+}
+
+function NoDashboards() {
+  return (
+    <section class="card empty">
+      <h2>No dashboard is saved yet</h2>
+      <Show when={may('operator')} fallback={<p class="muted">An operator or an admin can add one.</p>}>
+        <p class="muted">
+          Draw a query in <a href={link('/explore')}>Explore</a>, and choose Save. Or drop a file of vedette or Grafana
+          here, or apply it:
+        </p>
+        <code>vedette dashboards apply FILE</code>
+      </Show>
+    </section>
   );
 }
