@@ -71,14 +71,13 @@ async function showOne(id: string, asJson: boolean, ask: AskMachines): Promise<n
     return 0;
   }
   const chart = printableValue((await ask({ about: 'chart', name: machine.machine })) as Chart);
-  const { state, since, transitions } = printableValue(machine);
-  print(
-    `${paint('bold', id)}  ${paint('green', state)} for ${secondsSince(since)}\n\n${chartText(chart, state, paint)}\n`,
-  );
+  const { state, since, transitions, endedAt } = printableValue(machine);
+  const age = endedAt === undefined ? `for ${secondsSince(since)}` : `until it ended ${secondsSince(endedAt)} ago`;
+  print(`${paint('bold', id)}  ${paint('green', state)} ${age}\n\n${chartText(chart, state, paint)}\n`);
   if (transitions.length === 0) print(paint('dim', 'No transitions yet.\n'));
   for (const { at, event, from, to } of transitions.slice(-RECENT)) {
     const time = new Date(at).toISOString().slice(11, 23);
-    print(`${paint('dim', time)}  ${from} → ${paint('bold', to)}  ${paint('dim', eventText(event))}\n`);
+    print(`${paint('dim', time)}  ${from} → ${paint('bold', to || 'the end')}  ${paint('dim', eventText(event))}\n`);
   }
   return 0;
 }

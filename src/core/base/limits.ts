@@ -296,6 +296,10 @@ export const limits = {
   inspector: {
     /** The longest time for which transitions can be requested. Each statechart keeps only its latest ones. */
     withinMaxMs: 15 * 60_000,
+    /** Statecharts that a process keeps for that time after their end. Beyond this, it forgets the oldest. */
+    endedKeptMax: 1_000,
+    /** The characters of the globs that select statecharts. A longer list is refused. */
+    globsLengthMax: 200,
     /** Processes that get one request, including agents. Beyond this, the response is marked as incomplete. */
     processesMax: 1_000,
     /** Messages in a recording. Further ones are only counted. */

@@ -6,30 +6,31 @@ import { cached } from '../../core/base/cached.ts';
 import type { Millis } from '../../core/base/ids.ts';
 import { consume } from '../channel.ts';
 import type { Clock } from '../time/clock.ts';
+import { runnableConfig } from './chart-config.ts';
+import {
+  type ChartPast,
+  createEndedCharts,
+  type KeptTransitions,
+  keepTransition,
+  type MachineTransition,
+  transitionsOf,
+  withPaths,
+  withTerm,
+} from './chart-past.ts';
 import type { Inspection } from './inspection.ts';
 import { createMessageLog, type MessageLog } from './message-log.ts';
 import { type ChartStreams, statePaths, type Transition } from './transition.ts';
 import type { MachineSummary } from '../../core/data/cluster/machine-past.ts';
 
 export type { MachineSummary };
-
-export interface MachineTransition {
-  readonly at: Millis;
-  readonly event: string;
-  readonly from: string;
-  readonly to: string;
-  readonly term?: number;
-}
-
-export interface RecordedTransition extends MachineTransition {
-  readonly id: string;
-}
+export { type RecordedTransition, TRANSITIONS_KEPT, withTerm } from './chart-past.ts';
 
 export interface MachineDetail extends MachineSummary {
-  /** The chart as JSON, which Stately's editor can open. */
+  /** The chart as a config for xstate's `createMachine`. */
   readonly definition: unknown;
   readonly context: unknown;
   readonly startedAt: Millis;
+  readonly endedAt?: Millis;
   /** The most recent changes of state, oldest first. */
   readonly transitions: readonly MachineTransition[];
   /** The number of events handled so far. */
@@ -52,12 +53,14 @@ export interface Inspector {
   /** Sorted by id. */
   machines(filter?: MachineFilter): MachineSummary[];
   machine(id: string): MachineDetail | undefined;
+  /** The newest machine with this id that has ended, as long as it is kept. */
+  endedMachine(id: string): MachineDetail | undefined;
   /**
-   * Changes of state since a moment, as far back as they are kept: oldest first for each machine. If a machine was started since then, its
-   * first change is the event `started`, from ''.
+   * Changes of state since a moment, also of machines that have ended. The first change of a machine is the event `started`, from ''. Its last
+   * leads to a final state; or it is `ended`, to '', if the machine was stopped in another state.
    */
-  transitionsSince(moment: Millis): RecordedTransition[];
-  /** The chart with this name, if a machine runs it. */
+  transitionsSince(moment: Millis, isWanted: (id: string) => boolean): KeptTransitions;
+  /** The chart with this name, if a machine runs it or is kept after its end. */
   definition(name: string): AnyStateMachine | undefined;
   /** A hot stream that begins with all definitions and running actors. */
   readonly stream: Observable<Inspection>;
@@ -70,42 +73,26 @@ export interface Inspector {
   register(id: string, kind: string, machine: AnyStateMachine, chart: InspectedChart): void;
 }
 
-export const TRANSITIONS_KEPT = 32;
 const PAUSES_KEPT = 10;
 /** A dashboard waits this long for an answer. */
 const PAUSE_MIN_MS = 2_000;
 
-interface Live {
-  readonly id: string;
+interface Known extends ChartPast {
   readonly kind: string;
   readonly machine: AnyStateMachine;
-  readonly chart: InspectedChart;
-  /** The time at which it was started, and its first state. */
-  readonly start: { readonly at: Millis; readonly value: unknown };
+  readonly chart: Pick<InspectedChart, 'snapshot'>;
   value: unknown;
   since: Millis;
   events: number;
-  transitions: KeptTransition[];
 }
 
-/** A transition with xstate's state values. They are converted to paths only on request. */
-interface KeptTransition {
-  readonly at: Millis;
-  readonly event: string;
-  readonly from: unknown;
-  readonly to: unknown;
-  readonly term: unknown;
+interface Live extends Known {
+  readonly chart: InspectedChart;
 }
 
-export const withTerm = ({ term }: { readonly term?: unknown } = {}) => (typeof term === 'number' ? { term } : {});
-
-const withPaths = ({ at, event, from, to, term }: KeptTransition): MachineTransition => ({
-  at,
-  event,
-  from: statePaths(from),
-  to: statePaths(to),
-  ...withTerm({ term }),
-});
+interface Ended extends Known {
+  readonly endedAt: Millis;
+}
 
 type Unnumbered<T> = T extends unknown ? Omit<T, 'seq'> : never;
 
@@ -114,16 +101,33 @@ interface Report {
   readonly inspection: Unnumbered<Inspection>;
 }
 
+function summaryOf(
+  { id, kind, machine, value, since, chart }: Known,
+  pauses?: MachineSummary['pauses'],
+): MachineSummary {
+  const own = { id, kind, machine: machine.id, state: statePaths(value), since, ...withTerm(chart.snapshot.context) };
+  return kind === 'raft' && pauses ? { ...own, pauses } : own;
+}
+
+const detailOf = (actor: Known, pauses?: MachineSummary['pauses']): MachineDetail => ({
+  ...summaryOf(actor, pauses),
+  definition: definitionOf(actor.machine),
+  context: toJson(actor.chart.snapshot.context),
+  startedAt: actor.start.at,
+  transitions: actor.transitions.map(withPaths),
+  events: actor.events,
+});
+
+function presence({ machine, id, kind, value }: Live, at: Millis): Unnumbered<Inspection> {
+  return { type: '@xstate.actor', id, kind, machine: machine.id, state: statePaths(value), at };
+}
+
 export function createInspector({ clock }: { readonly clock: Clock }): Inspector {
   const live = new Map<string, Live>();
+  const ended = createEndedCharts<Ended>(clock);
   const watchers = new Subject<Report>();
   const started = new Subject<Live>();
   let pauses: MachineSummary['pauses'];
-
-  function summary({ id, kind, machine, value, since, chart }: Live): MachineSummary {
-    const own = { id, kind, machine: machine.id, state: statePaths(value), since, ...withTerm(chart.snapshot.context) };
-    return kind === 'raft' && pauses ? { ...own, pauses } : own;
-  }
 
   const stream = new Observable<Inspection>((subscriber) => {
     const sent = new Set<AnyStateMachine>();
@@ -146,11 +150,6 @@ export function createInspector({ clock }: { readonly clock: Clock }): Inspector
     return watchers.subscribe(send);
   });
 
-  function presence(actor: Live, at: Millis): Unnumbered<Inspection> {
-    const { machine, id, kind, value } = actor;
-    return { type: '@xstate.actor', id, kind, machine: machine.id, state: statePaths(value), at };
-  }
-
   function noteTransition(actor: Live, { event, after, effects, changesState }: Transition): void {
     actor.events++;
     const from = actor.value;
@@ -161,8 +160,7 @@ export function createInspector({ clock }: { readonly clock: Clock }): Inspector
     const transition = { at, event: event.type, from, to: actor.value, term: after.context?.term };
     if (changesState) {
       actor.since = at;
-      actor.transitions.push(transition);
-      if (actor.transitions.length > TRANSITIONS_KEPT) actor.transitions.shift();
+      keepTransition(actor, transition);
     }
     if (watched) {
       const inspection = {
@@ -176,42 +174,41 @@ export function createInspector({ clock }: { readonly clock: Clock }): Inspector
   }
 
   function noteEnd(actor: Live): void {
-    const { id } = actor;
-    // If the actor was restarted, the new one has the same id, and stays in the list.
-    if (live.get(id) === actor) live.delete(id);
-    if (watchers.observed) watchers.next({ actor, inspection: { type: '@vedette.stopped', id, at: clock.now() } });
+    const { id, value } = actor;
+    const { snapshot } = actor.chart;
+    const at = clock.now();
+    // If the actor was restarted, the new one has the same id. It stays in the list, and its past must not show an end.
+    if (live.get(id) === actor) {
+      live.delete(id);
+      if (snapshot.status === 'active') keepTransition(actor, { at, event: 'ended', from: value, to: '', term: null });
+    }
+    // The streams of the chart would keep its whole actor in memory.
+    ended.add({ ...actor, chart: { snapshot }, endedAt: at });
+    if (watchers.observed) watchers.next({ actor, inspection: { type: '@vedette.stopped', id, at } });
   }
 
   return {
     stream,
     messages: createMessageLog(clock),
     machines(wanted = {}) {
-      const found = [...live.values()].filter((actor) => matches(actor, wanted)).map(summary);
-      return found.sort((a, b) => (a.id < b.id ? -1 : 1));
+      const found = [...live.values()].filter((actor) => matches(actor, wanted));
+      return found.map((actor) => summaryOf(actor, pauses)).sort((a, b) => (a.id < b.id ? -1 : 1));
     },
     machine(id) {
       const actor = live.get(id);
-      if (actor === undefined) return undefined;
-      return {
-        ...summary(actor),
-        definition: definitionOf(actor.machine),
-        context: toJson(actor.chart.snapshot.context),
-        startedAt: actor.start.at,
-        transitions: actor.transitions.map(withPaths),
-        events: actor.events,
-      };
+      return actor && detailOf(actor, pauses);
     },
-    transitionsSince(moment) {
+    endedMachine(id) {
+      const actor = ended.list().findLast((one) => one.id === id);
+      return actor && { ...detailOf(actor), endedAt: actor.endedAt };
+    },
+    transitionsSince(moment, isWanted) {
+      const gone = ended.list().filter(({ endedAt }) => endedAt >= moment);
       const changed = [...live.values()].filter(({ since }) => since >= moment);
-      return changed.flatMap(({ id, start, transitions }) => [
-        ...(start.at < moment ? [] : [{ id, at: start.at, event: 'started', from: '', to: statePaths(start.value) }]),
-        ...transitions.filter(({ at }) => at >= moment).map((transition) => ({ id, ...withPaths(transition) })),
-      ]);
+      const wanted = [...gone, ...changed].filter(({ id }) => isWanted(id));
+      return transitionsOf(wanted, moment, ended.forgottenAt());
     },
-    definition(name) {
-      for (const { machine } of live.values()) if (machine.id === name) return machine;
-      return undefined;
-    },
+    definition: (name) => [...live.values(), ...ended.list()].find(({ machine }) => machine.id === name)?.machine,
     follow(id) {
       const running = defer(() => [live.get(id)].filter((actor) => actor !== undefined));
       const runs = concat(running, started.pipe(filter((actor) => actor.id === id)));
@@ -228,7 +225,8 @@ export function createInspector({ clock }: { readonly clock: Clock }): Inspector
       const at = clock.now();
       const value: unknown = chart.snapshot.value;
       const start = { at, value };
-      const actor: Live = { id, kind, machine, chart, start, value, since: at, events: 0, transitions: [] };
+      const past = { id, start, transitions: [], forgottenUntil: Number.NEGATIVE_INFINITY };
+      const actor: Live = { kind, machine, chart, value, since: at, events: 0, ...past };
       live.set(id, actor);
       consume(chart.transitions, {
         next: (transition) => noteTransition(actor, transition),
@@ -254,9 +252,9 @@ function isWithin(path: string, state: string): boolean {
 
 const definitions = new WeakMap<AnyStateMachine, unknown>();
 
-/** The chart as plain JSON; cached, because it is large and never changes. */
+/** Cached, because it is large and never changes. */
 function definitionOf(machine: AnyStateMachine): unknown {
-  return cached(definitions, machine, () => toJson(machine.toJSON()));
+  return cached(definitions, machine, () => runnableConfig(machine));
 }
 
 /** Converts a context to JSON: maps become objects, sets become arrays, and typed arrays become their size in bytes. */

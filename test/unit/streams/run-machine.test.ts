@@ -1,6 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { setup } from 'xstate';
+import { limits } from '../../../src/core/base/limits.ts';
 import { createInspector } from '../../../src/streams/charts/inspector.ts';
 import { statePaths } from '../../../src/streams/charts/transition.ts';
 import type { Inspection } from '../../../src/streams/charts/inspection.ts';
@@ -343,6 +344,47 @@ test('a restarted actor stays in the registry when the old one with the same id 
   });
   running.stop();
   assert.equal(inspector.machine('lamps/one')?.context, { name: 'again', timedOutAt: 0 });
+});
+
+test('the transitions of a machine outlive it for a while', () => {
+  const { clock, inspector, running, send } = run();
+  const began = clock.now();
+  send('start');
+  running.stop();
+  clock.advance(5_000);
+  const story = () => inspector.transitionsSince(began, () => true).transitions.map(({ event, to }) => [event, to]);
+  assert.equal(story(), [
+    ['started', 'off'],
+    ['start', 'on.bright'],
+    ['ended', ''],
+  ]);
+  assert.equal(inspector.machines(), []);
+  assert.is(inspector.endedMachine('lamps/one')?.endedAt, began);
+  assert.is(inspector.endedMachine('lamps/one')?.state, 'on.bright');
+  assert.is(inspector.definition('lamp'), lamp);
+
+  clock.advance(limits.inspector.withinMaxMs);
+  assert.equal(story(), []);
+  assert.is(inspector.endedMachine('lamps/one'), undefined);
+});
+
+test('a list of transitions says if a limit has cut it', () => {
+  const { clock, inspector, send } = run();
+  const began = clock.now();
+  const forgottenSince = (moment: number) => inspector.transitionsSince(moment, () => true).forgottenUntil;
+  send('start');
+  assert.is(forgottenSince(began), undefined);
+  for (let n = 0; n < 32; n++) send(n % 2 === 0 ? 'stop' : 'start');
+  assert.is(forgottenSince(began), began);
+  assert.is(inspector.transitionsSince(began, (id) => id !== 'lamps/one').forgottenUntil, undefined);
+
+  clock.advance(10);
+  assert.is(forgottenSince(began + 10), undefined);
+  for (let n = 0; n <= limits.inspector.endedKeptMax; n++)
+    runMachine(lamp, { id: `lamps/${n}`, kind: 'lamp', input: { name: '' }, clock, inspector, onEffect() {} }).stop();
+  assert.is(inspector.endedMachine('lamps/0'), undefined);
+  assert.ok(inspector.endedMachine('lamps/1'));
+  assert.is(forgottenSince(began + 10), began + 10);
 });
 
 test('statePaths() writes nested and parallel states as dotted paths', () => {

@@ -5,6 +5,7 @@
 //                      └─▶ vedette up
 import { hasCode, invalidArgument, notFound, VedetteError } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
+import { isGlob, matchNames } from '../../../core/data/model/names.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
 import type { Inspector, MachineFilter } from '../../../streams/charts/inspector.ts';
 import { describeChart } from './describe-chart.ts';
@@ -13,8 +14,8 @@ import type { Json } from '../api/table/json.ts';
 export type MachineQuestion =
   | { readonly about: 'machines'; readonly filter: MachineFilter }
   | { readonly about: 'machine'; readonly id: string }
-  /** Returns the changes of state in the last `withinMs`. */
-  | { readonly about: 'transitions'; readonly withinMs: number }
+  /** Returns the changes of state in the last `withinMs`. `machines` has ids or globs; by default, all. */
+  | { readonly about: 'transitions'; readonly withinMs: number; readonly machines?: readonly string[] }
   /** Returns the Raft messages of the control group in the last `withinMs`. All but votes are recorded only while this question keeps being asked. */
   | { readonly about: 'messages'; readonly withinMs: number }
   /** Returns the definition of a statechart, by its name. */
@@ -39,13 +40,13 @@ export function answerMachines(inspector: Inspector, clock: Clock, question: Mac
     case 'machines':
       return { machines: inspector.machines(question.filter), complete: true } satisfies MachineList;
     case 'transitions': {
-      const transitions = inspector.transitionsSince(clock.now() - question.withinMs);
-      return { transitions, complete: true } satisfies TransitionList;
+      const kept = inspector.transitionsSince(clock.now() - question.withinMs, matchNames(question.machines ?? []));
+      return { ...kept, complete: true } satisfies TransitionList;
     }
     case 'messages':
       return { seen: inspector.messages.since(clock.now() - question.withinMs), complete: true } satisfies SeenMessages;
     case 'machine': {
-      const machine = inspector.machine(question.id);
+      const machine = inspector.machine(question.id) ?? inspector.endedMachine(question.id);
       if (machine === undefined) throw unknownMachine(question.id);
       return machine satisfies Json<'MachineDetail'>;
     }
@@ -60,8 +61,27 @@ export function answerMachines(inspector: Inspector, clock: Clock, question: Mac
 }
 
 /** Agents have one kind of statechart, and no Raft messages. */
-export const concernsAgents = (question: MachineQuestion): boolean =>
-  question.about === 'machines' ? (question.filter.kind ?? 'agent') === 'agent' : question.about !== 'messages';
+export function concernsAgents(question: MachineQuestion): boolean {
+  if (question.about === 'machines') return (question.filter.kind ?? 'agent') === 'agent';
+  if (question.about === 'transitions') return question.machines?.some(mayMatchAgent) ?? true;
+  return question.about !== 'messages';
+}
+
+function mayMatchAgent(glob: string): boolean {
+  const [start = ''] = glob.split(/[*?]/);
+  return start.startsWith('agent/') || (isGlob(glob) && 'agent/'.startsWith(start));
+}
+
+function joinTransitions(lists: readonly TransitionList[], machines: readonly string[] = []) {
+  // Processes of 0.6.0 answer for all their statecharts.
+  const isWanted = matchNames(machines);
+  const transitions = lists.flatMap((list) => list.transitions).filter(({ id }) => isWanted(id));
+  const forgotten = lists.flatMap(({ forgottenUntil }) => forgottenUntil ?? []);
+  return {
+    transitions: transitions.sort((a, b) => a.at - b.at),
+    ...(forgotten.length > 0 && { forgottenUntil: Math.max(...forgotten) }),
+  };
+}
 
 export interface OtherProcess {
   /** The ids of its statecharts are equal to this, or begin with it and a slash. */
@@ -105,10 +125,8 @@ export function gatherMachines(own: AskMachines | null, others: () => readonly O
     if (question.about === 'machine') return askFor(question, question.id);
     if (question.about === 'chart') return askFor(question, question.name);
     const { given, complete } = await askAll(question);
-    if (question.about === 'transitions') {
-      const transitions = given.flatMap((answer) => (answer as TransitionList).transitions);
-      return { transitions: transitions.sort((a, b) => a.at - b.at), complete } satisfies TransitionList;
-    }
+    if (question.about === 'transitions')
+      return { ...joinTransitions(given as TransitionList[], question.machines), complete } satisfies TransitionList;
     if (question.about === 'messages')
       return { seen: given.flatMap((answer) => (answer as SeenMessages).seen), complete } satisfies SeenMessages;
     const machines = given.flatMap((answer) => (answer as MachineList).machines);

@@ -2,6 +2,7 @@
 import { invalidArgument } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { durationOf } from '../../../core/base/text/units.ts';
+import { globsLength } from '../../../core/data/model/names.ts';
 import type { MachineFilter } from '../../../streams/charts/inspector.ts';
 import type { Route } from '../api/http-route.ts';
 import type { AskMachines, MachineQuestion } from './machine-questions.ts';
@@ -14,7 +15,9 @@ export function machineRoutes(ask: AskMachines): Route[] {
   return [
     relayRoute('GET /api/v1/machines', ({ query }) => ask({ about: 'machines', filter: filterOf(query) })),
     relayRoute('GET /api/v1/machines/{id}', ({ params }) => ask({ about: 'machine', id: params['id'] ?? '' })),
-    relayRoute('GET /api/v1/transitions', ({ query }) => ask({ about: 'transitions', withinMs: withinOf(query) })),
+    relayRoute('GET /api/v1/transitions', ({ query }) =>
+      ask({ about: 'transitions', withinMs: withinOf(query), ...machinesOf(query) }),
+    ),
     relayRoute('GET /api/v1/messages', ({ query }) => ask({ about: 'messages', withinMs: withinOf(query) })),
     relayRoute('GET /api/v1/charts/{name}', ({ params }) => ask({ about: 'chart', name: params['name'] ?? '' })),
   ];
@@ -23,6 +26,14 @@ export function machineRoutes(ask: AskMachines): Route[] {
 function filterOf(query: URLSearchParams): MachineFilter {
   const given = FILTERS.map((name) => [name, query.get(name) ?? ''] as const);
   return Object.fromEntries(given.filter(([, value]) => value !== ''));
+}
+
+function machinesOf(query: URLSearchParams): { readonly machines?: string[] } {
+  const machines = query.getAll('machines').filter((glob) => glob !== '');
+  const { globsLengthMax } = limits.inspector;
+  if (globsLength(machines) >= globsLengthMax)
+    throw invalidArgument('machines', `the globs of machines must have fewer than ${globsLengthMax} characters in all`);
+  return machines.length === 0 ? {} : { machines };
 }
 
 function withinOf(query: URLSearchParams): number {
@@ -42,8 +53,10 @@ export function pathOf(question: MachineQuestion): string {
     }
     case 'machine':
       return `/api/v1/machines/${encodeURIComponent(question.id)}`;
-    case 'transitions':
-      return `/api/v1/transitions?within=${question.withinMs}ms`;
+    case 'transitions': {
+      const machines = (question.machines ?? []).map((glob) => `&machines=${encodeURIComponent(glob)}`);
+      return `/api/v1/transitions?within=${question.withinMs}ms${machines.join('')}`;
+    }
     case 'messages':
       return `/api/v1/messages?within=${question.withinMs}ms`;
     case 'chart':

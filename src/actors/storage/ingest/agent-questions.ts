@@ -149,7 +149,11 @@ function keepAgentMachines(question: MachineQuestion, answer: Fields): unknown {
   const { about } = question;
   if (about === 'machines') return { machines: listIn(answer['machines']).filter(isMachine), complete: true };
   const transitions = listIn(answer['transitions']).filter(isTransition);
-  if (about === 'transitions') return { transitions: transitions.filter(hasAgentId), complete: true };
+  if (about === 'transitions') {
+    const { forgottenUntil } = answer;
+    const forgotten = typeof forgottenUntil === 'number' && { forgottenUntil };
+    return { transitions: transitions.filter(hasAgentId), complete: true, ...forgotten };
+  }
   if (about === 'machine' && isMachine(answer)) return { ...answer, transitions };
   if (about === 'chart' && question.name === agentMachine.id) return answer;
   throw new VedetteError('NOT_FOUND', 'the agent has no such statechart');

@@ -16,15 +16,18 @@ export const machines = {
     answer: 'MachineList',
   },
   'GET /api/v1/machines/{id}': {
-    summary: 'Returns a running statechart, with its context and recent transitions.',
+    summary: 'Returns a statechart that runs or has recently ended, with its context and last transitions.',
     ...read,
     params: { id: 'Such as `broker-1/raft/control`.' },
     answer: 'MachineDetail',
   },
   'GET /api/v1/transitions': {
-    summary: 'Lists the recent changes of state of all statecharts.',
+    summary: 'Lists the recent changes of state of statecharts, also of those that have ended.',
     ...read,
-    query,
+    query: {
+      ...query,
+      machines: { about: 'An id or a glob, such as `*/raft/control`; all by default. It may be repeated.' },
+    },
     answer: 'TransitionList',
   },
   'GET /api/v1/messages': {

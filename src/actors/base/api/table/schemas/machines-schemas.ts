@@ -18,15 +18,18 @@ const Transition = z.object({
   at: time,
   event: text,
   from: text.describe('Empty if the statechart was just started.'),
-  to: text,
+  to: text.describe('Empty if the statechart was stopped in a state that is not final.'),
   term,
 });
 const RecordedTransition = Transition.extend({ id: text });
 
 const MachineDetail = MachineSummary.extend({
-  definition: z.unknown().describe("The chart as JSON, which Stately's editor can open."),
+  definition: z
+    .unknown()
+    .describe("A config for xstate's `createMachine`, as `vedette statechart --format xstate` prints it."),
   context: z.unknown(),
   startedAt: time.exactOptional(),
+  endedAt: time.exactOptional().describe('Set if it has ended. `state` is then its last one.'),
   transitions: z.array(Transition).describe('The most recent changes of state, oldest first.'),
   events: count.describe('The number of events handled so far.'),
 });
@@ -38,6 +41,10 @@ const lane = z.object({
   gaps: z.array(z.object({ from: time, to: time.nullable() })).describe('The times in which it did not answer.'),
 });
 const askedAt = time.exactOptional().describe('The time at which a dashboard asked the processes.');
+
+const forgottenUntil = time
+  .exactOptional()
+  .describe('Set if transitions of the requested time are no longer kept. The list has all later ones.');
 
 const message = z.object({ from: text, to: text, type: text, term: count });
 const seenMessage = message.extend({
@@ -87,7 +94,7 @@ export const machineSchemas = {
   MachineDetail,
   Transition,
   RecordedTransition,
-  TransitionList: z.object({ transitions: z.array(RecordedTransition), complete }),
+  TransitionList: z.object({ transitions: z.array(RecordedTransition), complete, forgottenUntil }),
   SeenMessages: z
     .object({ seen: z.array(seenMessage), complete })
     .describe('The messages that one broker has sent and received. A dashboard joins the two ends of each.'),
