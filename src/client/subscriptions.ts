@@ -28,6 +28,8 @@ export interface SubscribeOptions {
   readonly cursor?: string | undefined;
   /** With `latest`, limits the rows of each host. */
   readonly maxRateHz?: number;
+  /** Ends the id of its statechart in the inspector: `dashboard/subscription/7/NAME`. */
+  readonly name?: string;
   /** Also delivers the events of hosts, alerts and brokers. */
   readonly events?: boolean;
   /**

@@ -5,7 +5,8 @@
 //      └───────── lost ─────────┴────────┴──▶ resuming: waiting ──retry.due──▶ asking ──answer──▶ live
 //                                                          ▲                      │
 //                                                          └──────── lost ────────┘ tries the next broker; no answer in time counts as lost
-//   changed: live ──▶ opening; lagging ──▶ changedWhileLagging, until the broker answers or the browser has room
+//   live ⇄ unfed: the subscription reads a stream that it shares with others, and that stream has no broker
+//   changed: live, unfed ──▶ opening; lagging ──▶ changedWhileLagging, until the broker answers or the browser has room
 //   refused · unsubscribed, in any state ──▶ closed
 //
 // Invariants
@@ -23,6 +24,9 @@ export type ViewerEvent = { readonly at: Millis } & (
   | { readonly type: 'upstream.lost' }
   /** The broker answered on the newest stream. */
   | { readonly type: 'upstream.answered' }
+  /** The shared stream has lost its broker, and looks for another one by itself. */
+  | { readonly type: 'feed.lost' }
+  | { readonly type: 'feed.back' }
   /** The request is invalid or not supported, so no other broker would accept it. */
   | { readonly type: 'refused' }
   | { readonly type: 'viewer.full' }
@@ -90,6 +94,16 @@ export const viewerSubscriptionMachine = setup({
       entry: 'forgetFailures',
       on: {
         ...commonTransitions,
+        'feed.lost': 'unfed',
+        'viewer.full': 'lagging',
+        changed: { target: 'opening', actions: 'closeUpstream' },
+      },
+    },
+    unfed: {
+      description: 'No broker feeds the stream that it shares with others. That stream looks for another broker.',
+      on: {
+        ...commonTransitions,
+        'feed.back': 'live',
         'viewer.full': 'lagging',
         changed: { target: 'opening', actions: 'closeUpstream' },
       },

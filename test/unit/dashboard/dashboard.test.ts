@@ -73,6 +73,7 @@ function dashboard(answer: Partial<MonitorClient> = {}, fetchJson: FetchJson = (
     ),
   });
   const connections = new Subject<BrowserConnection>();
+  const inspector = createInspector({ clock });
   const board = createDashboard({
     say: () => {},
     warn: () => {},
@@ -85,7 +86,7 @@ function dashboard(answer: Partial<MonitorClient> = {}, fetchJson: FetchJson = (
     drawChart: async ({ machine }) => `<svg>${machine}</svg>`,
     clock,
     random: createRandom(1),
-    inspector: createInspector({ clock }),
+    inspector,
   });
 
   function browser(subprotocol?: string) {
@@ -99,7 +100,7 @@ function dashboard(answer: Partial<MonitorClient> = {}, fetchJson: FetchJson = (
     return found?.handle({ params, query: new URLSearchParams(query), headers: {}, body: undefined });
   };
   const last = () => upstreams.at(-1) as Upstream;
-  return { clock, board, connections, browser, upstreams, last, asked, route, states };
+  return { clock, board, connections, browser, upstreams, last, asked, route, states, inspector };
 }
 
 const response = (fields: vedette.v1.ISubscribeResponse = {}) => vedette.v1.SubscribeResponse.create(fields);
@@ -129,6 +130,22 @@ test('a subscription can be changed while it starts or moves to another broker',
   assert.equal([last().request.hostIds, upstreams.length], [['c'], 3]);
   say({ op: 'update', id: 's', hosts: ['d'] });
   assert.equal([last().request.hostIds, upstreams.length], [['d'], 4]);
+});
+
+test('the chart of a subscription has its name, and is live only while a broker feeds it', () => {
+  const { clock, browser, last, inspector } = dashboard();
+  const states = () => inspector.machines({ q: 'dashboard/subscription' }).map(({ id, state }) => `${id} ${state}`);
+  browser().say({ op: 'subscribe', id: 's', name: 'mine' });
+  clock.advance(0);
+  last().inbox.next(rows('1'));
+  assert.equal(states(), ['dashboard/subscription/1/mine live']);
+  last().inbox.complete();
+  browser().say({ op: 'subscribe', id: 's' });
+  clock.advance(60_000);
+  assert.equal(states(), ['dashboard/subscription/1/mine unfed', 'dashboard/subscription/2 unfed']);
+  while (last().closed) clock.advance(100);
+  last().inbox.next(rows('2'));
+  assert.equal(states(), ['dashboard/subscription/1/mine live', 'dashboard/subscription/2 live']);
 });
 
 test('a stream never continues at the broker that has just failed, even if other requests take turns in the meantime', async () => {

@@ -18,6 +18,8 @@ const EVENTS = [
   'upstream.answered',
   'upstream.lost',
   'refused',
+  'feed.lost',
+  'feed.back',
   'viewer.full',
   'viewer.drained',
   'retry.due',
@@ -28,6 +30,7 @@ const EVENTS = [
 const PATHS: Record<string, readonly Type[]> = {
   opening: [],
   live: ['upstream.answered'],
+  unfed: ['upstream.answered', 'feed.lost'],
   lagging: ['upstream.answered', 'viewer.full'],
   changedWhileLagging: ['upstream.answered', 'viewer.full', 'changed'],
   'resuming.waiting': ['upstream.lost'],
@@ -43,8 +46,15 @@ const anywhere = {
 /** The new state and the effects for each event. Events that are not listed change nothing. */
 const TABLE: Record<string, Partial<Record<Type, readonly [to: string, ...effects: string[]]>>> = {
   opening: { ...anywhere, 'upstream.answered': ['live'], changed: ['opening', 'closeUpstream', 'openUpstream'] },
+  unfed: {
+    ...anywhere,
+    'feed.back': ['live'],
+    'viewer.full': ['lagging', 'holdUpstream'],
+    changed: ['opening', 'closeUpstream', 'openUpstream'],
+  },
   live: {
     ...anywhere,
+    'feed.lost': ['unfed'],
     'viewer.full': ['lagging', 'holdUpstream'],
     changed: ['opening', 'closeUpstream', 'openUpstream'],
   },

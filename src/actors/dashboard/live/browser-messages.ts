@@ -26,6 +26,11 @@ const subscribe = z.object({
     .enum(['rows', 'labelled'])
     .optional()
     .transform(() => 'rows' as const),
+  /** Ends the id of the subscription's statechart, so that its owner finds it in the inspector. */
+  name: z
+    .string()
+    .regex(/^[\w.-]{1,64}$/, 'must have 1 to 64 letters, digits, dots, hyphens or underscores')
+    .optional(),
   labels: z.record(z.string(), z.string()).optional(),
   hosts: selectors.default(['*']),
   metrics: selectors.default([]),

@@ -73,7 +73,7 @@ export function serveBrowser(ports: BrowserPorts): BrowserSession {
     if (request.kind !== 'rows')
       return openLiveSubscription({ request, queries: ports.queries, subscriber, ...common });
     return openViewerSubscription({
-      machineId: `dashboard/subscription/${ports.nextNumber()}`,
+      machineId: `dashboard/subscription/${ports.nextNumber()}${request.name ? `/${request.name}` : ''}`,
       request,
       format: connection.subprotocol === BINARY_SUBPROTOCOL ? 'binary' : 'json',
       streams: ports.streams,

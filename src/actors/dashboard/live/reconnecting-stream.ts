@@ -1,6 +1,6 @@
 // A stream that continues when its source breaks or ends, or the first message does not come in time: it opens another source, at the last
 // position. The chart (machines/viewer-subscription.ts) decides when.
-import type { Subscription } from 'rxjs';
+import { BehaviorSubject, skip, type Subscription } from 'rxjs';
 import { hasCode, VedetteError } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
 import {
@@ -15,18 +15,25 @@ import type { Source } from '../../../streams/sink.ts';
 import type { ActorPorts } from '../../../streams/actor-ports.ts';
 import { callerError } from '../../../streams/caller-error.ts';
 
+export interface Upstream<T> extends Source<T> {
+  /** Set if the source stays open while it has no broker. It is `isLive` of the stream behind it. */
+  readonly isFed?: BehaviorSubject<boolean>;
+}
+
 export interface ReconnectingStreamPorts<T> extends ActorPorts {
   readonly machineId: string;
   /** The number of brokers that can be tried. */
   readonly brokers: () => number;
   /** Opens a source that begins after the last message that was passed on. */
-  readonly open: () => Source<T>;
+  readonly open: () => Upstream<T>;
   readonly pass: (message: T) => void;
   /** Called when the stream has ended because the request is invalid or not supported. */
   readonly refused: (error: VedetteError) => void;
 }
 
 export interface ReconnectingStream {
+  /** Follows the chart: true while it is in the state `live`. */
+  readonly isLive: BehaviorSubject<boolean>;
   /** Stops reading until `resume` is called. */
   pause(): void;
   resume(): void;
@@ -41,8 +48,9 @@ export const isWrongRequest = (error: unknown): error is VedetteError =>
 
 export function openReconnectingStream<T>(ports: ReconnectingStreamPorts<T>): ReconnectingStream {
   const { clock, random } = ports;
-  let upstream: { source: Source<T>; subscription: Subscription } | null = null;
+  let upstream: { source: Upstream<T>; subscription: Subscription } | null = null;
   let retry: Timer | null = null;
+  const isLive = new BehaviorSubject(false);
 
   const machine = runMachine<typeof viewerSubscriptionMachine, ViewerEffect>(viewerSubscriptionMachine, {
     id: ports.machineId,
@@ -51,6 +59,12 @@ export function openReconnectingStream<T>(ports: ReconnectingStreamPorts<T>): Re
     clock,
     inspector: ports.inspector,
     onEffect: carryOut,
+    onStep({ value }) {
+      if (isLive.value === (value === 'live')) return;
+      isLive.next(value === 'live');
+      // The other states ignore the loss of the feed.
+      if (isLive.value && upstream?.source.isFed?.value === false) sendEvent('feed.lost');
+    },
   });
   const sendEvent = (type: ViewerEvent['type']) => machine.send({ type, at: clock.monotonic() });
 
@@ -90,6 +104,7 @@ export function openReconnectingStream<T>(ports: ReconnectingStreamPorts<T>): Re
       error: (error: unknown) => isCurrent() && lost(error),
       complete: () => isCurrent() && sendEvent('upstream.lost'),
     });
+    subscription.add(source.isFed?.pipe(skip(1)).subscribe((isFed) => sendEvent(isFed ? 'feed.back' : 'feed.lost')));
     upstream = { source, subscription };
   }
 
@@ -120,6 +135,7 @@ export function openReconnectingStream<T>(ports: ReconnectingStreamPorts<T>): Re
   }
 
   return {
+    isLive,
     pause: () => sendEvent('viewer.full'),
     resume: () => sendEvent('viewer.drained'),
     reopen: () => sendEvent('changed'),

@@ -1,5 +1,5 @@
 // Reads a shared stream for one viewer (a subscription of a browser), at the viewer's pace. shared-streams.ts has a picture.
-import { type Observable, Subject, type Subscription } from 'rxjs';
+import { type BehaviorSubject, type Observable, Subject, type Subscription } from 'rxjs';
 import type { VedetteError } from '../../../core/base/errors.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
@@ -12,6 +12,8 @@ import type { StreamStart, SharedStream } from './shared-streams.ts';
 
 export interface SharedReaderPorts {
   readonly stream: SharedStream;
+  /** True while a broker feeds the shared stream. */
+  readonly isFed: BehaviorSubject<boolean>;
   readonly from: StreamStart;
   readonly clock: Clock;
   /** Encodes the messages of the viewer's own stream. */
@@ -31,6 +33,7 @@ type Place =
 
 export class SharedReader implements Source<Push> {
   readonly inbox: Observable<Push>;
+  readonly isFed: BehaviorSubject<boolean>;
   readonly #inbox = new Subject<Push>();
   readonly #ports: SharedReaderPorts;
   readonly #isFromNow: boolean;
@@ -45,6 +48,7 @@ export class SharedReader implements Source<Push> {
 
   constructor(ports: SharedReaderPorts) {
     this.inbox = this.#inbox;
+    this.isFed = ports.isFed;
     this.#ports = ports;
     const { stream, from } = ports;
     this.#isFromNow = !from.cursor && !from.backfillMs;

@@ -19,7 +19,7 @@ export interface ViewerSubscription {
 }
 
 export interface ViewerPorts extends ActorPorts {
-  /** The id of the chart: dashboard/subscription/N. */
+  /** The id of the chart: dashboard/subscription/N, or dashboard/subscription/N/NAME. */
   readonly machineId: string;
   readonly request: SubscribeMessage;
   readonly format: Format;
