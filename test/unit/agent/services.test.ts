@@ -1051,6 +1051,16 @@ test('a temporary server and a moved port are no outage, but the end of one of t
   assert.match(await host.scrape(6379), 'redis_up 0');
 });
 
+test('a server that comes after the agent is never listed as not watched on its way to being read', async () => {
+  const host = makeHost();
+  await host.pass(10);
+  host.redis(6390, () => INFO);
+  await host.pass(20);
+  assert.equal(host.states(), []);
+  await host.pass(40);
+  assert.equal(host.states(), ['redis 6390 read']);
+});
+
 test('if the brokers have not heard of a boot or an installation, a server may be away for a while, unless it was down before', async () => {
   const host = makeHost();
   for (const port of [6379, 6380]) host.redis(port, () => INFO);

@@ -79,6 +79,7 @@ export class RunningService {
   #cue = '';
   /** Set while a remembered server is read ahead of its first scrape. */
   #firstTry: Promise<unknown> | undefined;
+  #wasTried = false;
 
   constructor(plan: PlannedService, ports: RunningServicePorts) {
     const { known, remembered, wasRead } = plan;
@@ -153,6 +154,11 @@ export class RunningService {
     return this.#firstTry !== undefined;
   }
 
+  /** True for a new server until the agent has tried it. It may be a temporary one, and nobody can say yet whether it is watched. */
+  get isUndecided(): boolean {
+    return !this.hasTarget && !this.#wasTried;
+  }
+
   get target(): ScrapedTarget {
     const { hostId, intervalMs } = this.#ports;
     const { name: job, port, found } = this.#plan;
@@ -219,6 +225,9 @@ export class RunningService {
     // A busy server, such as one that loads its data, has not been seen working.
     const mayWork = this.#plan.known.up !== undefined && (this.#failure?.kind !== 'busy' || found.master !== undefined);
     if (this.#state.watch === 'found' && mayWork) await this.#probe(found);
+    if (watch !== 'found' || this.#wasTried) return;
+    this.#wasTried = true;
+    this.#ports.changed();
   }
 
   /** Returns null after a failure, and while the next try is not due. */

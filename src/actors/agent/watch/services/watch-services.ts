@@ -149,8 +149,9 @@ function listOf(
   }
 
   if ([...running.values()].some(({ isUntried }) => isUntried)) return null;
+  const decided = [...planned].filter(([id, { readBy }]) => readBy !== undefined || !running.get(id)?.isUndecided);
   return [
-    ...[...planned].flatMap(([id, one]) => shown(id, one).map(withTies(one, running.get(id)))),
+    ...decided.flatMap(([id, one]) => shown(id, one).map(withTies(one, running.get(id)))),
     ...[...running.values()].flatMap((service) => stoppedServerOf(service, planned)),
   ];
 }
