@@ -36,13 +36,13 @@ async function inspect(values: Values): Promise<number> {
   const recording = decodeRecording(readRecording(file), file);
   await checkFree(address, 'listen');
   const pages = openStaticFiles(fileURLToPath(new URL('dist/web', packageRoot)), []);
-  // Serve the inspector at /, because the home page of the dashboard needs a cluster.
+  // Every page is the inspector, because those of the dashboard need a cluster.
   const files: StaticFiles = {
     ...pages,
-    serve: (path, request, response) => pages.serve(path === '/' ? '/inspect.html' : path, request, response),
+    serve: (path, request, response) => pages.serve(path.startsWith('/assets/') ? path : '/inspect.html', request, response),
   };
   const http = await startHttpServer({ address, routes: recordingRoutes(recording), files });
-  announce(`${recording.title}: http://${address}/inspect.html`);
+  announce(`${recording.title}: http://${address}/`);
   await stopSignal();
   await new Promise<void>((done) => http.stop(done));
   return 0;
