@@ -39,7 +39,8 @@ async function inspect(values: Values): Promise<number> {
   // Every page is the inspector, because those of the dashboard need a cluster.
   const files: StaticFiles = {
     ...pages,
-    serve: (path, request, response) => pages.serve(path.startsWith('/assets/') ? path : '/inspect.html', request, response),
+    serve: (path, request, response) =>
+      pages.serve(path.startsWith('/assets/') ? path : '/inspect.html', request, response),
   };
   const http = await startHttpServer({ address, routes: recordingRoutes(recording), files });
   announce(`${recording.title}: http://${address}/`);

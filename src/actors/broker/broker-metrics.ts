@@ -280,7 +280,7 @@ function remoteWriteMetrics(broker: Broker): readonly Metric[] {
     [
       'vedette_remote_write_lag_seconds',
       'gauge',
-      'Age of the oldest log entry that is not sent yet.',
+      'Age of the oldest log entry that is not sent yet; NaN if it is not known.',
       figures.lagMs / 1000,
     ],
     [

@@ -48,7 +48,9 @@ export function brokerRoutes(broker: Broker, clock: Clock, inspector: Inspector,
     route('GET /api/v1/cluster/ring', () => broker.view.ring()),
     route('GET /api/v1/cluster/metrics', () => {
       const redis = broker.storage();
-      return { ...broker.figures(), ...(redis && { redis: { rowsWritten: redis.rowsWritten, lagMs: redis.lagMs } }) };
+      if (redis === null) return broker.figures();
+      const { rowsWritten, lagMs } = redis;
+      return { ...broker.figures(), redis: { rowsWritten, lagMs: Number.isNaN(lagMs) ? null : lagMs } };
     }),
     route('GET /api/v1/cluster/health', () => broker.health()),
     ...configRoutes(broker.admin),

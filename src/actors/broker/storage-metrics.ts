@@ -44,7 +44,12 @@ export function storageMetrics(broker: Pick<Broker, 'health' | 'storage'>): read
   return [
     ready,
     ['vedette_storage_rows_written_total', 'counter', 'Rows written to Redis.', rowsWritten],
-    ['vedette_storage_lag_seconds', 'gauge', 'Age of the oldest log entry that is not in Redis yet.', lagMs / 1000],
+    [
+      'vedette_storage_lag_seconds',
+      'gauge',
+      'Age of the oldest log entry that is not in Redis yet, or NaN if unknown.',
+      lagMs / 1000,
+    ],
     [
       'vedette_storage_memory_ratio',
       'gauge',

@@ -209,6 +209,33 @@ test('the lag is the age of the oldest entry that is not written yet', () => {
   assert.ok((writers[0]?.lagMs() ?? 0) >= 5000);
 });
 
+test('the lag is unknown until a new leader has asked the storage, and after the storage has lost rows', () => {
+  const { clock, report, store, writers, lead } = setUp();
+  const pass = (seconds: number) => {
+    for (let n = 0; n < seconds; n++) {
+      report('a', n);
+      clock.advance(1000);
+    }
+  };
+  pass(1);
+  store.failure = new Error('away');
+  pass(20);
+  assert.ok(writers[0]?.isLagKnown());
+  lead('broker-2');
+  pass(1);
+  assert.equal(writers[1]?.isLagKnown(), false);
+  store.failure = null;
+  clock.advance(limits.redis.writeRetryMaxMs + 500);
+  assert.deepEqual([writers[1]?.isLagKnown(), writers[1]?.lagMs()], [true, 0]);
+
+  store.content.clear();
+  store.delayMs = 500;
+  pass(1);
+  assert.equal(writers[1]?.isLagKnown(), false);
+  while (!writers[1]?.isLagKnown()) clock.advance(10);
+  assert.ok((writers[1]?.lagMs() ?? 0) > 20_000);
+});
+
 test('a lost host is written again at once, even if others have many newer rows', () => {
   const { clock, report, store, values, writers } = setUp();
   const many = Array.from({ length: 60 }, (_, n) => series(`m${n}`));

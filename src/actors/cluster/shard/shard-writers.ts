@@ -16,6 +16,8 @@ export interface LedShardWriter {
   readonly problem: string;
   /** The age of the oldest log entry that is not written yet; 0 if all are. */
   readonly lagMs: Millis;
+  /** False until the writer has found that entry. `lagMs` may then be far too low. */
+  readonly isLagKnown: boolean;
   readonly rows: number;
   /** Called when the shard has new entries. */
   wake(): void;
@@ -37,6 +39,8 @@ export interface ShardWriters<Writer> {
   problem(): string;
   /** The age of the oldest log entry that is not written yet; 0 if all are. */
   lagMs(): Millis;
+  /** False if `lagMs` may be far too low, as after a change of leader. */
+  isLagKnown(): boolean;
   /** The number of rows written since the start. */
   rows(): number;
   /** The writer of a shard that this broker leads. */
@@ -84,6 +88,8 @@ export function createShardWriters<Writer extends LedShardWriter>({
   return {
     problem: () => [...writers.values()].find(({ problem }) => problem !== '')?.problem ?? '',
     lagMs: () => Math.max(0, ...[...writers.values()].map(({ lagMs }) => lagMs)),
+    isLagKnown: () =>
+      [...directory.shards].every(([id, { raft }]) => raft.status.role !== 'leader' || writers.get(id)?.isLagKnown),
     rows: () => [...writers.values()].reduce((sum, writer) => sum + writer.rows, rowsOfClosedWriters),
     writerOf: (shard) => writers.get(shard),
     stop() {

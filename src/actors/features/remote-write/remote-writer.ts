@@ -86,6 +86,9 @@ interface Filing {
   isReading: boolean;
 }
 
+const notSent = (shard: number, gap: Gap): string =>
+  `remote write: rows of shard ${shard} ${rangeOf(gap)} were not sent: ${gap.reason}`;
+
 export function createRemoteWriter(ports: RemoteWriterPorts): LedShardWriter {
   const { shard, readers, history, send, clock, random, warn } = ports;
   const term: Term = shard.raft.status.term;
@@ -149,7 +152,7 @@ export function createRemoteWriter(ports: RemoteWriterPorts): LedShardWriter {
         if (draft.samples > 0) waitingSince ??= next.entry.stampMs;
       } else if (draft.samples > 0) return sendEvent('taken');
       // Without its start, a gap could mean the whole history.
-      else if (history === null || next.gap.fromMs === 0) warnOf(next.gap);
+      else if (history === null || next.gap.fromMs === 0) warn(notSent(shard.id, next.gap));
       else return beginFiles(history, next.gap);
       reader.take();
       // Move past a gap (entries that have left the log) now, so that it is not reported again if the next request fails.
@@ -208,7 +211,7 @@ export function createRemoteWriter(ports: RemoteWriterPorts): LedShardWriter {
     files.next().then(
       (next) => {
         Object.assign(current, { slice: next, at: 0, isReading: false });
-        if (next?.lost) warnOf(next.lost);
+        if (next?.lost) warn(notSent(shard.id, next.lost));
         if (next === null) endFiles();
         sendEvent('newEntries');
       },
@@ -223,10 +226,6 @@ export function createRemoteWriter(ports: RemoteWriterPorts): LedShardWriter {
     filing = null;
     reader?.take();
     if (reader !== null) position = positionOf(reader);
-  }
-
-  function warnOf(gap: Gap): void {
-    warn(`remote write: rows of shard ${shard.id} ${rangeOf(gap)} were not sent: ${gap.reason}`);
   }
 
   /** Sends the next request of the draft. */
@@ -279,6 +278,9 @@ export function createRemoteWriter(ports: RemoteWriterPorts): LedShardWriter {
     },
     get lagMs() {
       return waitingSince === null ? 0 : Math.max(0, clock.now() - waitingSince);
+    },
+    get isLagKnown() {
+      return waitingSince !== null || reader?.isBehind === false;
     },
     get rows() {
       return rows;

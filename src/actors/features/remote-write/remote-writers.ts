@@ -35,7 +35,7 @@ export interface RemoteWritePorts
 
 export interface RemoteWriteFigures {
   readonly rowsSent: number;
-  /** The age of the oldest log entry that is not sent yet; 0 if all are. */
+  /** The age of the oldest log entry that is not sent yet; 0 if all are, and NaN if it is not known. */
   readonly lagMs: number;
   /** True while requests fail, and for a minute after one was refused. */
   readonly isFailing: boolean;
@@ -119,7 +119,7 @@ export function createRemoteWrite({ target, state, change, ...ports }: RemoteWri
   return {
     figures: () => ({
       rowsSent: writers.rows(),
-      lagMs: writers.lagMs(),
+      lagMs: writers.isLagKnown() ? writers.lagMs() : Number.NaN,
       isFailing: reportedProblem !== '' || clock.monotonic() - failedAt < FAILING_MS,
     }),
     stop() {

@@ -26,7 +26,7 @@ export interface StorageFigures {
   readonly rowsWritten: number;
   /** Commands that failed, and reads that were answered too late to be used. */
   readonly failedCommands: number;
-  /** The age of the oldest log entry that is not written yet; 0 if all are. */
+  /** The age of the oldest log entry that is not written yet; 0 if all are, and NaN if it is not known. */
   readonly lagMs: number;
   /** The memory usage of Redis as a fraction of its limit; NaN if it is not known. */
   readonly memoryShare: number;
@@ -93,7 +93,7 @@ export function createBrokerStorage(ports: BrokerStoragePorts): BrokerStorage {
       pools: { primary: primary.figures, replica: replicas?.figures ?? null },
       rowsWritten: writers.rows(),
       failedCommands: primary.figures.errors + (replicas?.figures.errors ?? 0) + (reads?.lateReads() ?? 0),
-      lagMs: writers.lagMs(),
+      lagMs: writers.isLagKnown() ? writers.lagMs() : Number.NaN,
       memoryShare: redis.memory.share,
     }),
     reads,

@@ -25,6 +25,7 @@ import { lastSeenOf, type Shard } from '../../cluster/shard/shard.ts';
 import { HostDraft } from './host-draft.ts';
 import type { RowEncoder } from './row-json.ts';
 import type { HostWrite, RefusedWrite, RowPosition, RowStore } from './row-store.ts';
+import { WriterLag } from './writer-lag.ts';
 import { blockedHost, withUnknownIndex, type WrittenHost, writtenUpTo } from './written-host.ts';
 import type { ActorPorts } from '../../../streams/actor-ports.ts';
 
@@ -94,8 +95,7 @@ export function createShardWriter(ports: ShardWriterPorts): ShardWriter {
   let batch: Batch = { hosts: [], after: 0 };
   const stopping = new AbortController();
   const warnedOfSize = new Set<HostId>();
-  /** The time at which the oldest unwritten entry was committed; null if all are written. */
-  let waitingSince: Millis | null = clock.now();
+  const lag = new WriterLag(clock);
   let rows = 0;
   let otherCluster = '';
 
@@ -120,12 +120,8 @@ export function createShardWriter(ports: ShardWriterPorts): ShardWriter {
 
   function fail(error: unknown): void {
     if (stopping.signal.aborted) return;
-    noteWaiting();
+    lag.noteWaiting();
     machine.fail(error);
-  }
-
-  function noteWaiting(): void {
-    waitingSince ??= clock.now();
   }
 
   /** Asks the store up to which entry each host is written, and continues from there. Hosts that are gone are forgotten here. */
@@ -162,7 +158,8 @@ export function createShardWriter(ports: ShardWriterPorts): ShardWriter {
     });
     otherCluster = [...hosts.values()].find((host) => host.otherCluster !== '')?.otherCluster ?? '';
     if (reader !== null && reader.position === through && from === through) return;
-    noteWaiting();
+    lag.noteWaiting();
+    if (from < through) lag.isKnown = false;
     reader?.close();
     through = from;
     reader = readers.open(shard.id, {
@@ -182,7 +179,7 @@ export function createShardWriter(ports: ShardWriterPorts): ShardWriter {
       if (reading.kind === 'entry') {
         const isFirst = next.drafts.size === 0;
         addEntry(reading.entry, next);
-        if (isFirst && next.drafts.size > 0) waitingSince = reading.entry.stampMs;
+        if (isFirst && next.drafts.size > 0) lag.noteOldest(reading.entry.stampMs);
       }
       reader.take();
     }
@@ -194,7 +191,7 @@ export function createShardWriter(ports: ShardWriterPorts): ShardWriter {
     }
     through = reader.position;
     if (reader.isBehind) return reader.readMore();
-    waitingSince = null;
+    lag.noteOldest(null);
     if (machine.failures() > 0) sendEvent('idle');
     for (const check of [...waiting]) check();
   }
@@ -308,6 +305,7 @@ export function createShardWriter(ports: ShardWriterPorts): ShardWriter {
       } else if (other === '') {
         hosts.set(draft.host, withUnknownIndex(draft.written(batch.after)));
         isLost = true;
+        lag.isKnown = false;
       } else {
         otherCluster = other;
         hosts.set(draft.host, blockedHost(clock.monotonic() + otherSilentMs, other));
@@ -331,13 +329,16 @@ export function createShardWriter(ports: ShardWriterPorts): ShardWriter {
       return `cluster ${otherCluster} writes to the same hosts; give each cluster its own prefix (?prefix=)`;
     },
     get lagMs() {
-      return waitingSince === null ? 0 : Math.max(0, clock.now() - waitingSince);
+      return lag.ms();
+    },
+    get isLagKnown() {
+      return lag.isKnown;
     },
     get rows() {
       return rows;
     },
     wake() {
-      noteWaiting();
+      lag.noteWaiting();
       sendEvent('newEntries');
     },
     poll: () => sendEvent('check.due'),

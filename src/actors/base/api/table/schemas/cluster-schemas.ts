@@ -168,7 +168,10 @@ const BrokerFigures = z.object({
   }),
   queriesFailed: count,
   raftDropped: count,
-  redis: z.object({ rowsWritten: count, lagMs: z.number() }).exactOptional().describe('Missing without Redis.'),
+  redis: z
+    .object({ rowsWritten: count, lagMs: z.number().nullable() })
+    .exactOptional()
+    .describe('Missing without Redis. The lag is null while it is not known.'),
 });
 
 const Health = z.object({
