@@ -121,6 +121,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
         inhibitions: stores.inhibitions.all(),
         externalLabels: documents.routed() && knownLabels(),
         foresee: (of, causes) => alertTiesOf(of).prospectsUnder(causes),
+        titleOf: (name) => ports.checks().get(name)?.check.title,
         versionOf: stores.receivers.versionOf,
         now: clock.now(),
       }),

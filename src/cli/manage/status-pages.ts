@@ -2,6 +2,7 @@
 import type { Json } from '../../actors/base/api/table/json.ts';
 import { checkName } from '../../core/base/check-name.ts';
 import { invalidArgument, VedetteError } from '../../core/base/errors.ts';
+import { takePublicName, withoutAddress } from '../../core/features/checks/guess.ts';
 import { statusPageKind } from '../../core/features/status-pages/status-page.ts';
 import { shortList } from '../../core/base/text/units.ts';
 import { print, succeed, timeText } from '../common/print/output.ts';
@@ -57,17 +58,27 @@ function show(pages: readonly Json<'StatusPage'>[]): void {
 }
 
 /** The title is copied, so that a later change of it does not become public by itself. */
-async function publicNameIn(word: string, ask: AskBrokers): Promise<[shown: string, check: string]> {
-  if (word.includes('=')) return word.split(/\s*=\s*(?=[^=]*$)/) as [string, string];
-  const { title } = await ask('GET /api/v1/checks/{name}', { params: { name: checkName(word) } });
-  if (title !== undefined) return [title, word];
-  throw invalidArgument('words', `the check ${word} has no title: write "PUBLIC NAME=${word}"`);
+async function publicNames(words: Words, ask: AskBrokers): Promise<Record<string, string>> {
+  const pairs = words.map((word) => word.split(/\s*=\s*(?=[^=]*$)/) as [shown: string, check?: string]);
+  const taken = new Set(pairs.flatMap(([shown, check]) => (check === undefined ? [] : shown)));
+  const checks: [string, string][] = [];
+  for (const [word, check] of pairs) {
+    if (check !== undefined) {
+      checks.push([word, check]);
+      continue;
+    }
+    const { title } = await ask('GET /api/v1/checks/{name}', { params: { name: checkName(word) } });
+    if (title === undefined)
+      throw invalidArgument('words', `the check ${word} has no title: write "PUBLIC NAME=${word}"`);
+    checks.push([takePublicName(withoutAddress(title, word), taken), word]);
+  }
+  return Object.fromEntries(checks);
 }
 
 async function add(values: Values, [name, ...pairs]: Words): Promise<number> {
   if (name === undefined || pairs.length === 0) throw usage('add NAME "PUBLIC NAME=CHECK"…');
   const ask = await findBrokers(values);
-  const checks = Object.fromEntries(await Promise.all(pairs.map((pair) => publicNameIn(pair, ask))));
+  const checks = await publicNames(pairs, ask);
   if (Object.keys(checks).length < pairs.length)
     throw invalidArgument('words', 'two checks have the same public name; rename one');
   const body = { title: values.optional('title') ?? name, checks, version: 0 };

@@ -40,6 +40,8 @@ export interface AlertLog {
   ): void;
   /** Returns false if no alert with this id has fired and is still active. */
   acknowledge(change: vedette.v1.IAlertAcknowledged, atMs: Millis, index: LogIndex): boolean;
+  /** After this, a new receiver of that name gets the firing alerts, and no end that was meant for the deleted one. */
+  forgetReceiver(name: string): void;
   /** Does nothing if the alert has ended. */
   explain(id: string, explanation: Explanation): void;
 }
@@ -100,6 +102,18 @@ function withAcknowledgement(
   if (!setsNote) return { ...alert, acknowledged: first };
   const { by, atMs, index } = first;
   return { ...alert, acknowledged: { by, atMs, index, ...(note && { note, noteBy: act.by }) } };
+}
+
+/** The lanes of a receiver begin with its name (alertmanager/groups.ts). */
+function withoutReceiver(alert: AgreedAlert, name: string): AgreedAlert {
+  const isOther = (lane: string): boolean => lane !== name && !lane.startsWith(`${name}/`);
+  if (alert.state === 'ended' && awaitingEnd(alert).every(isOther)) return alert;
+  return {
+    ...alert,
+    to: alert.to.filter(isOther),
+    notified: alert.notified.filter(isOther),
+    deliveries: alert.deliveries.filter(({ receiver }) => isOther(receiver)),
+  };
 }
 
 export function createAlertLog(
@@ -174,6 +188,10 @@ export function createAlertLog(
       if (alert === undefined || alert.firedMs === 0) return false;
       active.set(alertKey(alert), withAcknowledgement(alert, change, { by: change.by ?? '', atMs, index }));
       return true;
+    },
+    forgetReceiver(name) {
+      for (const [key, alert] of active) active.set(key, withoutReceiver(alert, name));
+      past = past.map((alert) => withoutReceiver(alert, name));
     },
     explain(id, explanation) {
       const alert = activeAlert({ active }, id);

@@ -51,14 +51,21 @@ async function started() {
   }
   const visit = (end = '') => answerOf(world, 'the page', open(end));
   const json = async () => JSON.parse(await visit('/status.json')) as Json<'PublicStatus'>;
+  /** Stores a document as an earlier day or release would have. */
+  function store(kind: string, name: string, document: object) {
+    const { state, change } = world.broker(id).documents;
+    const version = state.documents.get(kind, name)?.version ?? 0;
+    return answerOf(world, name, change({ documentChanged: { kind, name, version, body: JSON.stringify(document) } }));
+  }
   await call('PUT', 'checks/inner-job', { heartbeat: '1h' });
   await call('POST', 'checks/inner-job/ping');
-  return { world, id, call, asked, open, visit, json };
+  return { world, id, call, store, asked, open, visit, json };
 }
 
 test('a page shows days and outages, leaves days without data empty, and has no inner name or reason', async () => {
-  const { world, id, call, visit, json } = await started();
+  const { world, id, call, store, visit, json } = await started();
   const midnight = TODAY - 3 * DAY_MS;
+  await store('check', 'inner-job', { heartbeat: '1h', createdMs: midnight - 5 * HOUR_MS - 1 });
   const samples = Array.from({ length: 720 }, (_, at) => ({
     timestamp: midnight - HOUR_MS + at * 10_000,
     value: Number(at < 270 || at >= 540),
@@ -101,7 +108,7 @@ test('visitors and unknown names cost the brokers nothing, and without them the 
     );
   await crowd();
   await crowd();
-  assert.equal(asked.length, 3);
+  assert.equal(asked.length, 2);
   assert.match(await visit(), /All systems operational/);
   world.crash(id);
   await world.advance(5 * MINUTE_MS);
@@ -118,6 +125,7 @@ test('a note outlasts a change of its page, moves to the history when it ends, a
   await call('PUT', 'status-pages/acme', PAGE);
   const { id } = await call('POST', 'status-pages/acme/notes', { text: 'Payments fail' });
   await assert.rejects(call('POST', 'status-pages/acme/notes', { text: 'a', end: '-1h' }), /after the start/);
+  assert.equal((await call('POST', 'status-pages/acme/notes', { text: 'Payments fail' }))['id'], id, 'a repeated request');
   await call('PUT', 'status-pages/acme', { ...PAGE, title: 'Acme' });
   assert.match(await later(), /open incident.*Payments fail.*History/s);
   await call('POST', `status-pages/acme/notes/${id}/end`);
@@ -140,6 +148,35 @@ test('a short outage does not end in the future, and the headline tells of maint
   const { outages } = await json();
   assert.ok((outages[0]?.endMs ?? Number.POSITIVE_INFINITY) <= world.clock.now(), JSON.stringify(outages));
   assert.match(await visit(), /Under maintenance.*was down for a minute or less/s);
+});
+
+test('a new check inherits neither the outage nor the public place of a deleted one with its name', async () => {
+  const { world, call, json } = await started();
+  await call('PUT', 'status-pages/acme', PAGE);
+  await call('POST', 'checks/inner-job/ping/fail');
+  await world.advance(25_000);
+  assert.equal((await json()).outages.length, 1);
+  await call('DELETE', 'checks/inner-job');
+  await call('PUT', 'checks/inner-job', { heartbeat: '1h' });
+  await call('POST', 'checks/inner-job/ping');
+  assert.deepEqual((await call('GET', 'status-pages/acme'))['checks'], {});
+  await call('PUT', 'status-pages/acme', PAGE);
+  await world.advance(25_000);
+  const { outages, checks } = await json();
+  assert.deepEqual([outages, checks[0]?.up], [[], 1]);
+  assert.deepEqual((await call('GET', 'checks/inner-job/history'))['outages'], []);
+  for (const over of ['day', 'month'])
+    assert.equal(((await call('GET', `availability?over=${over}`)) as Json<'Availability'>).checks[0]?.up, 1, over);
+});
+
+test('a page of release 0.6.0 shows no address that was copied from a title, but an author may type one', async () => {
+  const { world, call, store, json } = await started();
+  const checks = { 'Web site on 10.0.0.1:81': '10.0.0.1-81', 'wiki.corp': 'wiki.corp', 'Web shop': 'inner-job' };
+  const names = async () => (await world.advance(11_000).then(json)).checks.map(({ name }) => name);
+  await store('status page', 'acme', { title: 'Acme', checks });
+  assert.deepEqual(await names(), ['Web site', 'Web site 2', 'Web shop']);
+  await call('PUT', 'status-pages/acme', { title: 'Acme', checks });
+  assert.deepEqual(await names(), Object.keys(checks));
 });
 
 test.run();

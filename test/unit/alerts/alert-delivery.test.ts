@@ -244,7 +244,7 @@ test('a field that a receiver does not use gets a warning, which shows no secret
     [{ url: 'https://events.pagerduty.com/?routing_key=hunter', secret: 'other' }, /routing_key in url is not used/],
     [{ url: `${mail}&cc=hunter@example.com` }, /knows only from, to, hello/],
     [{ url: `${mail}&hello=a%0D%0Ahunter` }, /hello in url is not used/],
-    [{ ...HOOK, kind: 'heartbeat', dashboard: 'http://mon' }, /dashboard is not used/],
+    [{ ...HOOK, kind: 'heartbeat', logLines: true }, /logLines is not used/],
     [{ ...HOOK, kind: 'alertmanager', repeat: '1h' }, /repeat is not used/],
     [{ ...HOOK, ca }, /ca is not used/],
   ];

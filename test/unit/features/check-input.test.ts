@@ -6,7 +6,7 @@ import { test } from 'uvu';
 import { checkFormat } from '../../../src/cli/manage/checks/check-files.ts';
 import { readEntries } from '../../../src/cli/common/files/named-entries.ts';
 import { checkName } from '../../../src/core/base/check-name.ts';
-import { completeUrl, nameFor, titleFor } from '../../../src/core/features/checks/guess.ts';
+import { calledAs, completeUrl, nameFor, titleFor, withoutAddress } from '../../../src/core/features/checks/guess.ts';
 import { fc } from '../../support/fast-check.ts';
 import { tempDirectory } from '../../support/temp.ts';
 
@@ -18,6 +18,7 @@ test('an address gets a scheme and a name', () => {
     ['printer', 'http://printer', 'printer'],
     ['10.0.0.1', 'http://10.0.0.1', '10.0.0.1'],
     ['db:5432', 'tcp://db:5432', 'db-5432'],
+    ['localhost:24353', 'http://localhost:24353', 'localhost-24353'],
     ['[::1]:8080', 'http://[::1]:8080', '1-8080'],
     ['app:9000/health', 'http://app:9000/health', 'app-9000'],
     ['ops:secret@app:8443', 'https://ops:secret@app:8443', 'app-8443'],
@@ -69,11 +70,38 @@ test('a suggested title says what is checked, and has no secret', () => {
     '10.77.0.2': 'Web site on 10.77.0.2',
     'ping://10.77.0.2': 'Ping to 10.77.0.2',
     'db:5432': 'PostgreSQL on db',
-    '[::1]:9999': 'Port 9999 on [::1]',
+    'tcp://[::1]:9999': 'Port 9999 on [::1]',
     'smtp://mail:587': 'SMTP on mail:587',
     'dns://10.0.0.53/example.com?type=MX': 'DNS of example.com',
   }))
     assert.equal(titleFor(completeUrl(typed), nameFor(completeUrl(typed), [])), title);
+});
+
+test('a title that was made from an address loses it for the public, and one that people typed stays', () => {
+  for (const [typed, shown] of Object.entries({
+    'www.example.com': 'Web site',
+    'example.com:8443': 'Web site',
+    '127.0.0.1:24351': 'Web site',
+    printer: 'Web site',
+    'ping://10.77.0.2': 'Ping',
+    'db:5432': 'PostgreSQL',
+    'tcp://[::1]:9999': 'Service',
+    'imaps://mail': 'IMAPS',
+    'dns://10.0.0.53/example.com?type=MX': 'DNS',
+  })) {
+    const url = completeUrl(typed);
+    for (const name of [nameFor(url, []), nameFor(url, [nameFor(url, [])])])
+      assert.equal(withoutAddress(titleFor(url, name) || name, name), shown);
+  }
+  for (const [title, name] of Object.entries({ shop: 'shop', 'Shop on web': 'web', 'example.com': 'shop' }))
+    assert.equal(withoutAddress(title, name), title);
+});
+
+test('a check may be called anything', () => {
+  assert.deepEqual(calledAs('backup', []), { name: 'backup' });
+  assert.deepEqual(calledAs('Nightly backup', ['nightly-backup']), { name: 'nightly-backup-2', title: 'Nightly backup' });
+  assert.equal(calledAs('Büro (alt)', []).name, 'buro-alt');
+  assert.equal(calledAs('备份', []).name, 'check');
 });
 
 test.run();

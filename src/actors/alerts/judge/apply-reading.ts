@@ -5,6 +5,7 @@ import { type Finding, findingsOf } from '../../../core/alerts/judge/findings.ts
 import { levelOf } from '../../../core/alerts/judge/level.ts';
 import type { Rule } from '../../../core/alerts/rules/rule.ts';
 import { type Observation, verdictOf } from '../../../core/alerts/judge/verdict.ts';
+import { whyGone, whyReplaced } from '../../../core/alerts/judge/watched-thing.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import type { Work } from '../../../core/base/work.ts';
@@ -14,7 +15,7 @@ import { type Claim, type Evidence, newSearch } from './evidence.ts';
 import type { Excuses } from './excuses.ts';
 import type { PlannedHold } from './planned-holds.ts';
 import type { Readings } from '../read/readings.ts';
-import { beginEarlier, holdAlert, sendVerdict, standingOf, updateAlert, type WatchedAlert } from './watched-alert.ts';
+import { beginEarlier, endAlert, holdAlert, sendVerdict, standingOf, updateAlert, type WatchedAlert } from './watched-alert.ts';
 import type { Reading } from '../read/reading.ts';
 
 export interface ApplyPorts {
@@ -77,6 +78,12 @@ function* apply(ports: ApplyPorts, rule: Rule, pass: Pass): Work<{ claims: Claim
   function judge(alert: WatchedAlert, finding?: Finding): void {
     withoutValue.delete(alert);
     const isFailing = finding !== undefined && levelOf(rule, finding.value) !== 'normal';
+    const check = reading.checkOf?.(finding?.owner ?? alert.facts.subject);
+    // It keeps its former thing until its end is recorded. Only then can an alert about the new one begin.
+    const replaced = alert.thing && whyReplaced(alert.thing, rule, check);
+    if (replaced) return endAlert(alert, replaced, moment.at);
+    if (alert.thing === undefined || (isFailing && alert.thing.rule !== rule))
+      alert.thing = { rule, checkMs: check?.createdMs };
     if (isFailing) updateAlert(alert, rule, finding, reading, moment.at);
     const { facts, search } = alert;
     const owner = hostOrSubject(facts);
@@ -94,6 +101,8 @@ function* apply(ports: ApplyPorts, rule: Rule, pass: Pass): Work<{ claims: Claim
     const verdict = verdictOf(rule, seen, standing);
     if (verdict.type === 'normal' && finding !== undefined) updateAlert(alert, rule, finding, reading, moment.at);
     if (verdict.type === 'breached' || verdict.type === 'near') alert.search = newSearch(readMs);
+    const gone = verdict.type === 'gone' && whyGone(alert.thing, rule, check);
+    if (gone) endAlert(alert, gone, moment.at);
     sendVerdict(alert, verdict, moment);
     if (standing.phase === 'inactive' && verdict.type === 'breached') beginEarlier(alert, seen.ageMs ?? 0);
     if (verdict.type !== 'unknown' || verdict.awaits !== 'sources') return;

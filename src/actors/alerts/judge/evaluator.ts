@@ -17,6 +17,7 @@ import { isBuiltInMetric, RULE_FAILING_METRIC } from '../../../core/alerts/rules
 import { hostOf } from '../../../core/alerts/judge/findings.ts';
 import type { Rule } from '../../../core/alerts/rules/rule.ts';
 import { createSchedule } from '../../../core/alerts/judge/schedule.ts';
+import { whyNoRule } from '../../../core/alerts/judge/watched-thing.ts';
 import { cached } from '../../../core/base/cached.ts';
 import { VedetteError } from '../../../core/base/errors.ts';
 import type { Millis } from '../../../core/base/ids.ts';
@@ -39,6 +40,7 @@ import type { Readings } from '../read/readings.ts';
 import { startRounds } from './rounds.ts';
 import { isRoutedAlike, type Router } from './routing-fields.ts';
 import {
+  endAlert,
   isWaiting,
   notesOfEnd,
   phaseOfAlert,
@@ -252,15 +254,15 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
     let refreshes = 0;
     let isAnyWaiting = false;
     function finish(alert: WatchedAlert): void {
-      const { machine } = alert;
       const at = clock.monotonic();
       const key = alertKey(alert.facts);
       if (watched.get(key) !== alert) return;
       const before = recorded().get(key);
       const rule = rules.get(alert.facts.rule);
-      if (rule?.off !== false || isEndedByPerson(alert, before)) machine.send({ type: 'gone', at });
+      if (rule?.off !== false) endAlert(alert, whyNoRule(rule), at);
+      else if (isEndedByPerson(alert, before)) alert.machine.send({ type: 'gone', at });
       else settleTimes(alert, clock, applying.intervalOf(rule));
-      machine.send({ type: router.isSilenced(alert.facts, before) ? 'silenced' : 'unsilenced', at });
+      alert.machine.send({ type: router.isSilenced(alert.facts, before) ? 'silenced' : 'unsilenced', at });
       noteAcknowledgement(alert, before, at);
       const state = stateOf(phaseOfAlert(alert));
       if (state === 'ended' && before === undefined) return forget(alert);

@@ -7,6 +7,7 @@ import { levelOf } from '../../../core/alerts/judge/level.ts';
 import { DEFAULT_SEVERITY, type Rule } from '../../../core/alerts/rules/rule.ts';
 import { hasReason } from '../../../core/alerts/rules/text.ts';
 import type { Standing, Verdict } from '../../../core/alerts/judge/verdict.ts';
+import type { WatchedThing } from '../../../core/alerts/judge/watched-thing.ts';
 import { mapValues } from '../../../core/base/collections.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { joinLabels, type Labels, SEPARATOR } from '../../../core/data/model/labels.ts';
@@ -51,6 +52,8 @@ export interface WatchedAlert {
   facts: Facts;
   /** Set while its facts follow from this rule and their value alone, as those about an offline host do. */
   plainRule?: Rule | undefined;
+  /** Missing until this leader has evaluated its rule. */
+  thing?: WatchedThing;
   /** The value for `Alert.unknown`. */
   unknown: string;
   search: SourceSearch;
@@ -113,6 +116,13 @@ export function sendVerdict(alert: WatchedAlert, verdict: Verdict, { at, interva
   evidence.send({ at, ...verdict });
   if (verdict.type !== 'unknown') alert.unknown = '';
   else if (at - evidence.snapshot.context.waitsSince >= USUAL_WAIT_MS) alert.unknown = verdict.reason;
+}
+
+/** Ends an alert although nobody has seen its problem end. */
+export function endAlert(alert: WatchedAlert, endNote: string, at: Millis): void {
+  if (phaseOfAlert(alert) === 'inactive') return;
+  alert.facts = { ...alert.facts, endNote };
+  alert.machine.send({ type: 'gone', at });
 }
 
 /** Notes the longest of these holds in the facts. Only a planned change may put its deadline off, so a new leader keeps the others. */
@@ -256,7 +266,7 @@ export function updateAlert(alert: WatchedAlert, rule: Rule, finding: Finding, r
   const toldOf = hasFired(alert) && hasReason(rule) ? alert.failing.marks().join() : null;
   const failing = isWhole ? alert.failing.update(rule, finding.series, at, mode) : finding.series;
   const reason = reading.reasons?.get(finding.subject) ?? '';
-  const check = reading.checkOf?.(finding.owner);
+  const check = reading.checkOf?.(finding.owner)?.check;
   const described =
     levelOf(rule, finding.value) === 'breached' ? describe(rule, finding, failing, reason, check) : null;
   const series = Object.keys(described?.labels ?? {}).length > 0 ? [] : failing.length > 0 ? failing : finding.series;

@@ -52,7 +52,7 @@ const rejectionOf = ({ state, rejection }: HostAnswer) =>
 
 const withChecks = (reading: Reading, { checks }: BuiltInPorts): Reading => ({
   ...reading,
-  checkOf: (name) => checks().get(name)?.check,
+  checkOf: (name) => checks().get(name),
 });
 
 const clusterReading = (value: number | null): Reading => ({

@@ -3,7 +3,7 @@ import type { Hold } from '../../../core/alerts/alert-log.ts';
 import type { Part } from '../../../core/alerts/judge/acceptance.ts';
 import type { SeriesValue } from '../../../core/alerts/judge/findings.ts';
 import type { Observation } from '../../../core/alerts/judge/verdict.ts';
-import type { Check } from '../../../core/features/checks/check.ts';
+import type { StoredCheck } from '../../../core/features/checks/stored-check.ts';
 import type { Labels } from '../../../core/data/model/labels.ts';
 
 export interface Reading {
@@ -12,7 +12,7 @@ export interface Reading {
   /** Known reasons, for the placeholder {reason} of messages. */
   readonly reasons?: ReadonlyMap<string, string>;
   /** Only for subjects that are checks. */
-  readonly checkOf?: (subject: string) => Check | undefined;
+  readonly checkOf?: (subject: string) => StoredCheck | undefined;
   /** The series behind the value of a subject. They may be missing if the value is normal. */
   readonly series?: ReadonlyMap<string, readonly SeriesValue[]>;
   /** Further labels of the alerts of a subject, for silences and receivers. */

@@ -22,6 +22,7 @@ import {
   shardGroup,
   type ShardId,
 } from '../../../core/base/ids.ts';
+import { acceptanceKind, readAcceptance } from '../../../core/alerts/judge/acceptance.ts';
 import { whyFull } from '../../../core/data/cluster/full-disks.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { parseAddress } from '../../../core/base/text/units.ts';
@@ -71,6 +72,13 @@ const withFeatures = (change: ControlChange, { features, state }: ControlGroup):
   ...change,
   features: [...features].filter((feature) => !state.features.has(feature)),
 });
+
+/** What was normal for a deleted host must not keep a new host of its name quiet. */
+const acceptancesToDelete = (host: HostId, { state }: ControlGroup) =>
+  state.documents
+    .all(acceptanceKind.name)
+    .filter(({ body }) => readAcceptance(JSON.parse(body)).host === host)
+    .map((document) => ({ ...document, body: '' }));
 
 export function createAdminService(ports: AdminServicePorts): AdminService & ControlChanges & { stop(): void } {
   const { control, view, leaderOf, shardOf, clock, random, ask } = ports;
@@ -176,8 +184,8 @@ export function createAdminService(ports: AdminServicePorts): AdminService & Con
     async forgetHost(name) {
       const host = parseHostId(name, 'id');
       const group = shardGroup(shardOf(host));
-      const deadline = clock.monotonic() + deadlineMs();
-      await askLeader({ what: 'forget', group, host }, () => leaderOf(group), deadline);
+      await askLeader({ what: 'forget', group, host }, () => leaderOf(group), clock.monotonic() + deadlineMs());
+      for (const documentChanged of acceptancesToDelete(host, control)) await change({ documentChanged });
     },
     async snapshot(name) {
       const group = parseGroup(name, view.status().shards.length);

@@ -98,7 +98,7 @@ export function createProposals(clock: Clock, begin: (batch: Batch) => void): Pr
 
   return {
     open(payload, timeoutMs, done) {
-      add({ payload, settle: pending.add(timeoutMs, 'the proposal was not committed in time', done) });
+      add({ payload, settle: pending.add(timeoutMs, 'a majority of the brokers did not confirm it in time', done) });
     },
     refuse(done, reason, leader) {
       clock.defer(() => done(refusal(reason, leader)));

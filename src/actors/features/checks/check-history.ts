@@ -25,6 +25,8 @@ export interface CheckHistory {
   readonly days: ReadonlyMap<Millis, Tally & { readonly outages?: readonly Outage[] }>;
   /** Oldest first. It has more than a page shows if some are left out. */
   readonly outages: readonly Outage[];
+  /** That of the check. */
+  readonly createdMs: Millis;
   readonly readMs: Millis;
   readonly pastReadMs: Millis;
   readonly complete: boolean;
@@ -61,19 +63,26 @@ export const outagesOf = ({ outages, readMs }: CheckHistory, isDown: boolean) =>
     };
   });
 
-/** @param before saves queries, and fills the gaps of an incomplete answer. @throws VedetteError */
+/**
+ * Leaves out the samples from before `createdMs`, which are those of a deleted check with the same name.
+ * @param earlier saves queries, and fills the gaps of an incomplete answer. @throws VedetteError
+ */
 export async function readHistory(
   pool: QueryPool,
-  check: string,
+  { name: check, createdMs = 0 }: { readonly name: string; readonly createdMs?: Millis | undefined },
   now: Millis,
-  before?: CheckHistory,
+  earlier?: CheckHistory,
 ): Promise<CheckHistory> {
+  const before = earlier?.createdMs === createdMs ? earlier : undefined;
   let complete = true;
 
   async function read(fromMs: Millis, toMs: Millis, stepMs: Millis): Promise<(Tally & { startMs: Millis })[]> {
+    if (toMs <= createdMs) return [];
+    // A range may not be shorter than its step.
+    const isOneStep = toMs - Math.max(fromMs, createdMs) < stepMs;
     const request = {
-      ...{ metric: 'check.available', function: 'avg', hostIds: [NO_HOST], labelFilters: { check }, stepMs },
-      ...{ startTime: toTimestamp(fromMs), endTime: toTimestamp(toMs), consistency: vedette.v1.Consistency.EVENTUAL },
+      ...{ metric: 'check.available', function: 'avg', hostIds: [NO_HOST], labelFilters: { check }, stepMs: isOneStep ? 0 : stepMs },
+      ...{ startTime: toTimestamp(Math.max(fromMs, createdMs)), endTime: toTimestamp(toMs), consistency: vedette.v1.Consistency.EVENTUAL },
     };
     const answer = await pool.call(
       (client, deadlineMs) => client.aggregate(request, { deadlineMs }),
@@ -82,7 +91,8 @@ export async function readHistory(
     );
     complete &&= answer.complete;
     const { timestampsMs, values, counts } = answer.series[0] ?? {};
-    return (timestampsMs ?? []).flatMap((startMs, at) => {
+    return (timestampsMs ?? []).flatMap((time, at) => {
+      const startMs = isOneStep ? toMs - stepMs : time;
       const known = counts?.[at] ?? 0;
       return known > 0 && startMs < toMs ? { startMs, known, down: Math.round(known * (1 - (values?.[at] ?? 0))) } : [];
     });
@@ -108,5 +118,5 @@ export async function readHistory(
     }
     outages = joined([...(days.get(day)?.outages ?? []), ...outages]);
   }
-  return { days, outages, complete, readMs: now, pastReadMs: isPastFresh ? before.pastReadMs : now };
+  return { days, outages, complete, createdMs, readMs: now, pastReadMs: isPastFresh ? before.pastReadMs : now };
 }

@@ -13,8 +13,9 @@ import type { QueryPool } from '../../base/api/query-client.ts';
 import type { Json } from '../../base/api/table/json.ts';
 import type { DocumentHandlers, Listed } from '../../cluster/control/document-routes.ts';
 import { type DocumentPorts, openDocuments } from '../../cluster/control/document-store.ts';
-import { RANGES, readAvailability, recordVerdicts, type RecordingPorts } from './availability.ts';
+import { createAvailability, RANGES, recordVerdicts, type RecordingPorts } from './availability.ts';
 import { readHistory } from './check-history.ts';
+import { removeUses } from './check-uses.ts';
 import { createJobs, type Jobs, type JobsPorts } from './jobs.ts';
 import { listOutages } from './outage-list.ts';
 import { watchOutages } from './outages.ts';
@@ -71,7 +72,7 @@ async function historyOf(
   checks: Checks['all'],
   jobs: Jobs,
 ): Promise<Json<'CheckHistory'>> {
-  const history = await readHistory(pool, check.name, Math.floor(clock.now()));
+  const history = await readHistory(pool, check, Math.floor(clock.now()));
   const stored = checks().get(check.name);
   return { ...listOutages(check, history, state.alerts), ...runsOf(stored && jobs.lastCall(check.name, stored)) };
 }
@@ -84,6 +85,7 @@ export function createChecks(ports: ChecksPorts): Checks {
   const votes = createVotes({ ...ports, checks });
   const relations = createRelations(ports.pool, clock, checks);
   const outages = watchOutages(clock, () => ports.isLeading() || ports.leader.isElsewhere());
+  const readAvailability = createAvailability(ports.pool, clock);
   const recording = recordVerdicts({ ...ports, verdicts });
 
   /** @param voted the verdict if it is the check of a service. */
@@ -120,6 +122,7 @@ export function createChecks(ports: ChecksPorts): Checks {
       ...shownCheck(check),
       ...verdict,
       ...(belongsTo !== '' && { belongsTo }),
+      createdMs: stored.createdMs,
       lastPingMs: jobs.lastCall(name, stored)?.atMs ?? null,
       ...(check.kind === 'job' && !check.paused && { dueMs: jobs.deadlines(name, stored, check).dueMs }),
       ...(warnings.length > 0 && { warnings }),
@@ -161,12 +164,13 @@ export function createChecks(ports: ChecksPorts): Checks {
       return same ?? answerOf([name, { ...saved.value, version: saved.version }]);
     },
     async remove(name) {
+      await ports.caughtUp();
+      if (checks().has(name)) await removeUses(name, ports);
       const removed = await documents.remove(name);
       await jobs.forget(name);
       return removed;
     },
-    availability: (over, signal) =>
-      readAvailability(ports.pool, [...checks().keys()], RANGES[over], clock.now(), signal),
+    availability: (over, signal) => readAvailability([...checks()], RANGES[over], signal),
     history: (check) => historyOf(check, ports, checks, jobs),
     stop() {
       recording.cancel();

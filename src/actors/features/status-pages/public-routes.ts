@@ -5,6 +5,7 @@ import { cached } from '../../../core/base/cached.ts';
 import { unavailable, VedetteError } from '../../../core/base/errors.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
+import { checkKind } from '../../../core/features/checks/stored-check.ts';
 import { statusPageKind } from '../../../core/features/status-pages/status-page.ts';
 import { reply, type Route } from '../../base/api/http-route.ts';
 import { relayRoute } from '../../base/api/route.ts';
@@ -68,7 +69,7 @@ export function createPublicPages(ports: StatusPorts): PublicPages {
       serve('GET /status/{name}/badge.svg', 'image/svg+xml', drawBadge),
     ],
     watch: (route) =>
-      route.method === 'GET' || !route.path.startsWith(statusPageKind.path)
+      route.method === 'GET' || !(route.path.startsWith(statusPageKind.path) || (route.method === 'DELETE' && route.path.startsWith(checkKind.path)))
         ? route
         : { ...route, handle: (request) => Promise.resolve(route.handle(request)).finally(cache.expire) },
     stop: cache.stop,

@@ -19,20 +19,31 @@ async function update() {
     const answer = await fetch(location.href, { cache: 'no-cache', signal: AbortSignal.timeout(30000) });
     const page = new DOMParser().parseFromString(await answer.text(), 'text/html');
     const parts = ['#status', 'title', 'link[rel=icon]'].map((name) => [document.querySelector(name), page.querySelector(name)]);
-    if (parts.some(([, fresh]) => !fresh)) throw new Error('this is no status page');
+    if (answer.status >= 500 || parts.some(([, fresh]) => !fresh)) throw new Error('this is no status page');
     const focused = document.activeElement.id;
     for (const [old, fresh] of parts) old.replaceWith(fresh);
     document.getElementById(focused)?.focus({ preventScroll: true });
     showLocalTimes();
   } catch {
-    const header = document.querySelector('header');
-    if (!header) return;
-    header.className = 'unknown';
-    header.querySelector('svg')?.remove();
-    header.querySelector('h2').textContent = 'This page is out of date';
+    markOld();
+  }
+}
+
+function markOld() {
+  const header = document.querySelector('header');
+  if (!header) return;
+  header.className = 'unknown';
+  header.querySelector('svg')?.remove();
+  header.querySelector('h2').textContent = 'This page is out of date';
+  document.querySelector('link[rel=icon]').href = 'data:,';
+  for (const state of document.querySelectorAll('.state:is(.up, .down, .unknown, .paused)')) {
+    state.className = 'state';
+    state.textContent = 'Was ' + state.textContent.toLowerCase();
   }
 }
 
 showLocalTimes();
 setInterval(update, 60000);
+// The timers of a hidden page may have stood still for days.
+document.addEventListener('visibilitychange', () => document.hidden || update());
 `;

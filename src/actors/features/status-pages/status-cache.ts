@@ -68,7 +68,8 @@ export function createStatusCache(ports: StatusPorts): StatusCache {
   const { clock } = ports;
   const histories = new Map<string, CheckHistory>();
   let copy: Copy | null = null;
-  let listed: ReadonlySet<string> = new Set();
+  /** The checks of all pages, with the times of their creation. */
+  let listed: ReadonlyMap<string, Millis> = new Map();
 
   const states = createRefresh('the status pages', ports, async () => {
     // A call with a method gets the long timeout, which a busy broker needs.
@@ -79,15 +80,16 @@ export function createStatusCache(ports: StatusPorts): StatusCache {
     if (pages === undefined) throw unavailable(`a broker answers with status ${status}`);
     if (!list.complete) throw unavailable('a broker cannot confirm that its states are current');
     const before = listed;
-    listed = new Set(pages.flatMap(({ checks }) => Object.values(checks)));
-    if ([...listed].some((check) => !before.has(check))) history.expire();
-    for (const check of histories.keys()) if (!listed.has(check)) histories.delete(check);
+    listed = new Map(pages.flatMap(({ checks, createdMs }) => Object.values(checks).map((check) => [check, createdMs?.[check] ?? 0])));
+    if ([...listed].some(([check, createdMs]) => before.get(check) !== createdMs)) history.expire();
+    for (const [check, { createdMs }] of histories) if (listed.get(check) !== createdMs) histories.delete(check);
     copy = { pages: new Map(pages.map((page) => [page.name, page])), histories, updatedMs: Math.floor(clock.now()) };
   });
 
   const history = createRefresh('the history of the status pages', ports, async () => {
-    for (const check of listed) {
-      histories.set(check, await readHistory(ports.pool, check, Math.floor(clock.now()), histories.get(check)));
+    for (const [name, createdMs] of listed) {
+      const now = Math.floor(clock.now());
+      histories.set(name, await readHistory(ports.pool, { name, createdMs }, now, histories.get(name)));
       copy &&= { ...copy };
     }
   });

@@ -64,11 +64,13 @@ export function statusPageRoutes(ports: DocumentPorts, checks: Pick<Checks, 'nam
       new Set(entries.flatMap(({ value }) => Object.values(value.checks))),
     );
     const states = new Map(items.map(({ name, state, paused }) => [name, paused ? ('paused' as const) : state]));
+    const created = new Map(items.map(({ name, createdMs }) => [name, createdMs]));
     const answerOf = (entry: Entry<StatusPage>): Json<'StatusPage'> => {
       const listed = Object.entries(entry.value.checks);
       return {
         ...pages.answerOf(entry),
         states: Object.fromEntries(listed.map(([shown, check]) => [shown, states.get(check) ?? 'unknown'])),
+        createdMs: Object.fromEntries(listed.map(([, check]) => [check, created.get(check) ?? 0])),
         notes: notes.all().get(entry.name) ?? [],
         warnings: listed.flatMap(([, check]) =>
           states.has(check) ? [] : `there is no check ${check}, so the page shows it as unknown`,
@@ -110,7 +112,11 @@ export function statusPageRoutes(ports: DocumentPorts, checks: Pick<Checks, 'nam
     route('POST /api/v1/status-pages/{name}/notes', async ({ params, body }) => {
       const { all, save, nextId } = await openNotes(params.name);
       const note = noteOf(body, nextId, now());
-      return save([...withRoom(all, now()), note], 'published', note);
+      // A request is repeated if its answer was lost.
+      const isSame = ({ kind, text, startMs, endMs }: Note): boolean =>
+        kind === note.kind && text === note.text && endMs === note.endMs && (body.start === undefined ? startMs <= note.startMs : startMs === note.startMs);
+      const same = all.find(isSame);
+      return same === undefined ? save([...withRoom(all, now()), note], 'published', note) : changed(same, null);
     }),
     route('POST /api/v1/status-pages/{name}/notes/{id}/end', async ({ params }) => {
       const { take, save } = await openNotes(params.name);

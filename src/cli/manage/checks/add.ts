@@ -3,7 +3,7 @@ import type { Body } from '../../../actors/base/api/table/json.ts';
 import { checkName } from '../../../core/base/check-name.ts';
 import { mapValues } from '../../../core/base/collections.ts';
 import { parseCheck } from '../../../core/features/checks/check.ts';
-import { completeUrl, nameFor, titleFor } from '../../../core/features/checks/guess.ts';
+import { calledAs, completeUrl, nameFor, titleFor } from '../../../core/features/checks/guess.ts';
 import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
 import { labelsFrom } from '../../../core/data/model/names.ts';
 import { print, printAnswer } from '../../common/print/output.ts';
@@ -104,25 +104,26 @@ export async function add(values: Values, words: readonly string[]): Promise<num
   // The error about a name would quote a URL, and its password.
   if (given?.includes('/') === true)
     throw invalidArgument('words', `the name of a check cannot be a URL: write add ${isJob ? 'NAME' : 'NAME URL'}`);
-  if (given !== undefined) checkName(given);
+  const called = given === undefined ? undefined : calledAs(given, []);
+  if (called !== undefined) checkName(called.name);
   const written = { ...fieldsOf(values), url };
   parseCheck(written);
 
   const ask = await findBrokers(values);
   const { checks, complete, incompleteReason } = await ask('GET /api/v1/checks');
   if (!complete) hint(`warning: ${incompleteReason}`);
-  const same = checks.find((check) => (given === undefined ? check.url === url : check.name === given));
+  const same = checks.find((check) => (given === undefined ? check.url === url : check.name === called?.name));
   if (same !== undefined)
     throw new VedetteError(
       'ALREADY_EXISTS',
       given === undefined
         ? `${same.name} checks this URL already; to add a second check, give it a name`
-        : `there is already a check ${given}; delete it first, or change it with vedette checks apply`,
+        : `there is already a check ${same.name}; delete it first, or change it with vedette checks apply`,
     );
   const taken = checks.map((check) => check.name);
-  const name = given ?? nameFor(url ?? '', taken);
+  const name = called?.name ?? nameFor(url ?? '', taken);
   const body = { ...written, version: 0 } as Body<'PUT /api/v1/checks/{name}'>;
-  const title = (given ?? values.optional('title')) === undefined ? titleFor(url ?? '', name) : '';
+  const title = values.optional('title') ?? (called === undefined ? titleFor(url ?? '', name) : called.title);
   const check = await ask('PUT /api/v1/checks/{name}', {
     params: { name },
     body: { ...body, ...(title && { title }) },

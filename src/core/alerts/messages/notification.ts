@@ -8,6 +8,7 @@ import type { GroupName } from '../alertmanager/routed.ts';
 import { builtInRules } from '../rules/built-in.ts';
 import type { Cause } from '../causes/cause.ts';
 import type { Naming } from '../inhibitions/naming.ts';
+import { whyNoRule } from '../judge/watched-thing.ts';
 import type { Rule } from '../rules/rule.ts';
 import { adviceOf, endText, resolvedText } from '../rules/text.ts';
 import { nameAt } from './markup.ts';
@@ -90,13 +91,11 @@ export const ABOUT_CLUSTER = { subject: 'cluster', host: '', labels: {}, annotat
 export const lateText = (text: string, lastedMs: Millis): string =>
   `${text} (it lasted ${ageText(lastedMs)}, and ended before it could be sent)`;
 
-function textFor(receiver: string, alert: AgreedAlert, rule: Rule | undefined): string {
+function textFor(receiver: string, alert: AgreedAlert, rule: Rule | undefined, title?: string): string {
   if (alert.state !== 'ended') return alert.text;
   if (alert.endNote) return `${alert.text} (${alert.endNote})`;
   if (!alert.notified.includes(receiver)) return lateText(alert.text, alert.sinceMs - alert.firedMs);
-  if (rule === undefined || rule.off)
-    return `${alert.text} (its rule was ${rule === undefined ? 'deleted' : 'switched off'})`;
-  return endText(rule, alert);
+  return rule === undefined || rule.off ? `${alert.text} (${whyNoRule(rule)})` : endText(rule, alert, title);
 }
 
 function withHost(text: string, host: string): string {
@@ -104,8 +103,8 @@ function withHost(text: string, host: string): string {
   return host === '' || nameAt(text, name) >= 0 ? text : `${name}: ${text}`;
 }
 
-/** @param rule undefined if it was deleted. */
-export function toNotification(receiver: string, alert: AgreedAlert, rule: Rule | undefined): NotifiedAlert {
+/** @param rule undefined if it was deleted. @param title that of its check. */
+export function toNotification(receiver: string, alert: AgreedAlert, rule: Rule | undefined, title?: string): NotifiedAlert {
   const { subject, host, severity, annotations, value, firedMs, state, sinceMs } = alert;
   return {
     id: alertId(alert),
@@ -115,13 +114,13 @@ export function toNotification(receiver: string, alert: AgreedAlert, rule: Rule 
     severity,
     annotations,
     value,
-    text: withHost(textFor(receiver, alert, rule), host),
+    text: withHost(textFor(receiver, alert, rule, title), host),
     firedMs,
     labels: sentLabels(alert),
     endedMs: state === 'ended' ? sinceMs : null,
     why: adviceOf(rule, alert),
     isOwnWhy: rule?.why === builtInRules.get(alert.rule)?.why,
-    ...(state === 'ended' && alert.notified.includes(receiver) && { resolved: rule ? resolvedText(rule, alert) : '' }),
+    ...(state === 'ended' && alert.notified.includes(receiver) && { resolved: rule ? resolvedText(rule, alert, title) : '' }),
     ...(state === 'ended' && alert.endNote && { endNote: alert.endNote }),
     ...(alert.ties && { ties: alert.ties }),
     ...(rule?.about === 'broker' && { isAboutBroker: true }),

@@ -3,10 +3,7 @@ import type { Kind } from './kind.ts';
 
 export const heartbeat: Kind = {
   secret: 'token',
-  warnings: ({ dashboard, logLines }) => [
-    dashboard !== '' && 'dashboard is not used: a heartbeat has no links',
-    logLines === true && 'logLines is not used: a heartbeat has no alerts',
-  ],
+  warnings: ({ logLines }) => [logLines === true && 'logLines is not used: a heartbeat has no alerts'],
   payload: ({ now }) => ({ body: { heartbeat: 'vedette', atMs: now } }),
   faultOf({ text, isDenied }) {
     // Healthchecks answers 200 to a call that it has ignored, and says why in the text.

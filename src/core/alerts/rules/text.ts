@@ -99,26 +99,24 @@ export function alertText(
 export const hasReason = (rule: Rule): boolean => rule.message.includes('{reason}') || rule.messageWithReason !== '';
 
 /** The text of an alert that is over. If a value ended it, the text is made again with that value. */
-export function endText(rule: Rule, { subject, host, value, text, labels }: AgreedAlert): string {
+export function endText(rule: Rule, { subject, host, value, text, labels }: AgreedAlert, title?: string): string {
   if (levelOf(rule, value) === 'breached')
     // A query drops the series that no longer meet its condition.
     return rule.promql === '' ? `${text} (it is no longer watched)` : text;
   if (rule.hasUsualMessage && rule.resolved !== '') return text;
   // The text cannot be made again from what is recorded.
   const lacksLabels = Object.keys(labels).length === 0 && rule.message.includes('{labels.');
-  const lacksTitle =
-    rule.metric.startsWith('vedette.check.') && rule.message !== '' && !rule.message.includes('{value}');
-  if (lacksLabels || lacksTitle || rule.prometheus !== null || hasReason(rule) || rule.message.includes('{related.'))
+  if (lacksLabels || rule.prometheus !== null || hasReason(rule) || rule.message.includes('{related.'))
     return text;
-  return alertText(rule, host || subject, value, { labels });
+  return alertText(rule, host || subject, value, { labels, title });
 }
 
 /** Says what works again; '' if the rule has no words for it, or no value has ended the alert. */
-export function resolvedText(rule: Rule, { subject, host, value, labels, endNote }: AgreedAlert): string {
+export function resolvedText(rule: Rule, { subject, host, value, labels, endNote }: AgreedAlert, title?: string): string {
   const isUnwatched = rule.off || (rule.promql === '' && levelOf(rule, value) === 'breached');
   if (isUnwatched || endNote || !rule.hasUsualMessage || rule.resolved === '') return '';
   const named = rule.resolved.includes('{labels.') ? labels : {};
-  return alertText({ ...rule, message: rule.resolved }, host || subject, value, { labels: named });
+  return alertText({ ...rule, message: rule.resolved }, host || subject, value, { labels: named, title });
 }
 
 /** The rule's `why`. In that of a built-in rule, commands get the name of the alert's unit or container. */

@@ -90,8 +90,10 @@ export function notificationOf({ name, receiver, dispatch }: Addressee, item: It
   const lead =
     occasion === 'ended' ? wasSent && leadOfEnd(alert, name, state) : (served ?? leadOf(alert, parts, state));
   const text = ((isWorse || occasion === 'update') && alert.textNow) || alert.text;
+  const rule = dispatch.rules.get(alert.rule);
+  const title = rule?.metric.startsWith('vedette.check.') ? dispatch.titleOf?.(alert.subject) : undefined;
   const notification: NotifiedAlert = {
-    ...toNotification(lane, { ...alert, text }, dispatch.rules.get(alert.rule)),
+    ...toNotification(lane, { ...alert, text }, rule, title),
     ...(isRaised && { severity: 'critical' }),
     ...(lead && !receiver.alertmanager && { lead }),
     acknowledged: alert.acknowledged && shownAcknowledgement(alert.acknowledged),

@@ -30,6 +30,8 @@ import type { Receiver } from '../receivers/receiver.ts';
 export interface DispatchState extends RoutingState {
   /** Returns the alerts that these would hold back if they fired. Only the leader knows them (inhibitions/prospects.ts). */
   readonly foresee?: (dispatch: Dispatch, causes: readonly Timed[]) => Timed[];
+  /** Returns the title of a check. */
+  readonly titleOf?: (check: string) => string | undefined;
 }
 
 export interface Due {
@@ -47,7 +49,7 @@ export interface Due {
     | 'again';
 }
 
-export interface Dispatch extends StageState {
+export interface Dispatch extends StageState, Pick<DispatchState, 'titleOf'> {
   /** The state with the trees that this receiver sees. Without a name, it sees all alerts. */
   stateAt(name?: string): SendState;
   at(alert: Routable, name: string): AtReceiver;

@@ -103,7 +103,7 @@ function checkNew(silence: Silence, now: Millis, endField: string): void {
   if (hosts.length === 0 && rules.length === 0 && labels === undefined && matchers === undefined)
     throw invalidArgument(
       'hosts',
-      'name the hosts, rules, labels or matchers to silence; "hosts": ["*"] silences everything',
+      'name the hosts, rules, labels or matchers to silence; the host * silences everything',
     );
 }
 

@@ -81,6 +81,7 @@ export const checkKind = documentKind({
     'durationMs',
     'certificateEndMs',
     'renewal',
+    'createdMs',
     'lastPingMs',
     'dueMs',
     'pingUrl',

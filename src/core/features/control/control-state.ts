@@ -116,6 +116,21 @@ export function isControlEntry(payload: Uint8Array): boolean {
 const observedMsOf = ({ alertsChanged }: Entry, stampMs: Millis, features: AgreedFeatures): Millis =>
   alertsChanged?.observedMs || (features.has('release-0.5') ? 0 : stampMs);
 
+/** Brokers without the format `release-0.7` remember what a deleted receiver was told. */
+function changeDocument(
+  index: LogIndex,
+  changed: vedette.v1.IDocumentChanged,
+  documents: Documents,
+  alerts: AlertLog,
+  features: AgreedFeatures,
+): ControlResult {
+  const result = documents.change(index, changed, features);
+  const name = changed.name ?? '';
+  const isDeleted = changed.kind === 'receiver' && documents.get(changed.kind, name) === undefined;
+  if (isDeleted && features.has('release-0.7')) alerts.forgetReceiver(name);
+  return result;
+}
+
 const sortedByName = (values: Record<string, number>): Record<string, number> =>
   Object.fromEntries(Object.entries(values).sort(([a], [b]) => (a < b ? -1 : 1)));
 
@@ -179,7 +194,7 @@ export function createControlState(
       events.observe(index, stampMs, observationFromProto(entry.observed), (broker) => members.brokers.has(broker));
       return doneResult();
     }
-    if (entry.documentChanged) return documents.change(index, entry.documentChanged, features);
+    if (entry.documentChanged) return changeDocument(index, entry.documentChanged, documents, alerts, features);
     if (entry.alertsChanged) {
       const changedAlerts = (entry.alertsChanged.alerts ?? []).map(alertFromProto);
       alerts.change(index, changedAlerts, features.has('alerts'), observedMsOf(entry, stampMs, features));

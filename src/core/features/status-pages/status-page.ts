@@ -6,6 +6,7 @@ import { invalidArgument } from '../../base/errors.ts';
 import type { Millis } from '../../base/ids.ts';
 import { isObject } from '../../base/is-object.ts';
 import { limits } from '../../base/limits.ts';
+import { migratePublicNames } from '../../migrations/status-pages.ts';
 
 export interface StatusPage {
   readonly title: string;
@@ -37,10 +38,10 @@ function parsePage(name: string, written: unknown): StatusPage {
   const title = checkText(textOf(json, 'title', checkName(name)), nameLengthMax, 'title');
   const given = isObject(json['checks']) ? json['checks'] : {};
   const names = Object.keys(given);
-  if (names.length === 0 || names.length > checksMax)
+  if (!isObject(json['checks']) || names.length > checksMax)
     throw invalidArgument(
       'checks',
-      `checks must have 1 to ${checksMax} public names, each with its check, such as {"Web shop": "shop"}`,
+      `checks must have up to ${checksMax} public names, each with its check, such as {"Web shop": "shop"}`,
     );
   const checks = names.map((shown) => [
     checkText(shown, nameLengthMax, 'checks', 'a public name'),
@@ -49,12 +50,20 @@ function parsePage(name: string, written: unknown): StatusPage {
   return { title, checks: Object.fromEntries(checks) };
 }
 
+/** `typedNames` says that the author has chosen each public name, so that an address in one is meant. */
+function readPage(name: string, stored: unknown): StatusPage {
+  const { typedNames, ...written } = isObject(stored) ? stored : {};
+  const page = parsePage(name, written);
+  return typedNames === true ? page : { ...page, checks: migratePublicNames(page.checks) };
+}
+
 export const statusPageKind = documentKind({
   name: 'status page',
   plural: 'status-pages',
   path: '/api/v1/status-pages',
-  onlyAnswered: ['states', 'notes'],
-  read: parsePage,
+  onlyAnswered: ['states', 'notes', 'createdMs'],
+  read: readPage,
+  stored: (page, has) => (has('release-0.7') ? { ...page, typedNames: true } : page),
   parse: parsePage,
   shown: (page) => page,
   quota: limits.statusPages,

@@ -19,6 +19,7 @@ const StatusPage = z.object({
   title: text,
   checks,
   states: z.record(text, state).describe('By the public names.'),
+  createdMs: z.record(text, time).exactOptional().describe('When each check was created, by its name.'),
   notes: z.array(StatusNote),
   warnings: z.array(text).describe('Names the checks that do not exist.'),
   ...mayBeOld,
