@@ -102,7 +102,10 @@ test('what was accepted as normal goes with its check or host', async () => {
   await call('DELETE', 'checks/job');
   await call('DELETE', 'hosts/web-1');
   const { accepted } = (await call('GET', 'alerts/accepted')) as { accepted: { id: string }[] };
-  assert.deepEqual(accepted.map((one) => one.id), ['web-2']);
+  assert.deepEqual(
+    accepted.map((one) => one.id),
+    ['web-2'],
+  );
 });
 
 test.run();

@@ -125,7 +125,11 @@ test('a note outlasts a change of its page, moves to the history when it ends, a
   await call('PUT', 'status-pages/acme', PAGE);
   const { id } = await call('POST', 'status-pages/acme/notes', { text: 'Payments fail' });
   await assert.rejects(call('POST', 'status-pages/acme/notes', { text: 'a', end: '-1h' }), /after the start/);
-  assert.equal((await call('POST', 'status-pages/acme/notes', { text: 'Payments fail' }))['id'], id, 'a repeated request');
+  assert.equal(
+    (await call('POST', 'status-pages/acme/notes', { text: 'Payments fail' }))['id'],
+    id,
+    'a repeated request',
+  );
   await call('PUT', 'status-pages/acme', { ...PAGE, title: 'Acme' });
   assert.match(await later(), /open incident.*Payments fail.*History/s);
   await call('POST', `status-pages/acme/notes/${id}/end`);

@@ -99,7 +99,10 @@ test('a title that was made from an address loses it for the public, and one tha
 
 test('a check may be called anything', () => {
   assert.deepEqual(calledAs('backup', []), { name: 'backup' });
-  assert.deepEqual(calledAs('Nightly backup', ['nightly-backup']), { name: 'nightly-backup-2', title: 'Nightly backup' });
+  assert.deepEqual(calledAs('Nightly backup', ['nightly-backup']), {
+    name: 'nightly-backup-2',
+    title: 'Nightly backup',
+  });
   assert.equal(calledAs('Büro (alt)', []).name, 'buro-alt');
   assert.equal(calledAs('备份', []).name, 'check');
 });

@@ -1,10 +1,10 @@
 // The alerts of the cluster, from a stream. While that is silent, requests get them, or the reason. docs/alerts.md describes the responses.
-import { createMemo, createRoot } from 'solid-js';
-import { createStore, reconcile } from 'solid-js/store';
+import { createMemo, createReaction, createRoot } from 'solid-js';
 import { groupBy } from '../../../src/core/base/collections.ts';
 import { rankOf } from '../../../src/core/base/severity.ts';
+import { lastValue } from '../answers/answer.ts';
+import { createAnswer } from '../answers/read.ts';
 import { client, type Json } from '../parts/api.ts';
-import { createLoader } from '../parts/loader.ts';
 import { fetchAlerts } from './long-lists.ts';
 
 export type Rule = Json<'Rule'>;
@@ -17,31 +17,34 @@ const STREAM_EVERY_MS = 2_000;
 const SILENT_MS = 10_000;
 /** A longer list would hold up live rows, and only requests are compressed. */
 const STREAMED_MAX = 500;
-/** A hidden page asks in every second round. Browsers slow its timers to one a minute anyway. */
-const HIDDEN_EVERY = 2;
 
 const withCurrentText = (alert: Json<'Alert'>): Alert =>
   alert.textNow === undefined ? alert : { ...alert, text: alert.textNow, firstText: alert.text };
 
-const [store, setStore] = createStore<Omit<Json<'AlertList'>, 'alerts'> & { alerts: readonly Alert[] }>({
-  alerts: [],
-  past: [],
-  complete: false,
-});
-export const alertsLoader = createLoader(
-  fetchAlerts,
-  // Keeps the objects of alerts that have not changed, so that their rows and charts stay.
-  (answer) =>
-    setStore(
-      reconcile({ ...answer, alerts: answer.alerts.map(withCurrentText), past: [...answer.past] }, { key: 'id' }),
-    ),
-);
-export const isLoaded = (): boolean => alertsLoader.loadedMs() !== null;
-/** False until the alerts are loaded, and while the brokers are catching up or have no leader. */
-export const isComplete = (): boolean => store.complete;
+const shown = (list: Json<'AlertList'>) => ({ ...list, alerts: list.alerts.map(withCurrentText) });
 
-export const activeAlerts = () => store.alerts;
-export const pastAlerts = () => store.past;
+let askedMs = 0;
+let isStreamed = false;
+
+/** Only while this is fresh does an empty list mean that there is no alert. */
+export const alertsAnswer = createRoot(() =>
+  createAnswer({
+    name: 'alerts',
+    ask() {
+      askedMs = Date.now();
+      isStreamed = false;
+      return fetchAlerts().then(shown);
+    },
+    everyMs: () => (isStreamed ? SILENT_MS : EVERY_MS),
+    // The title of a hidden tab shows the number of alerts, too.
+    inBackground: true,
+    rowKey: 'id',
+  }),
+);
+
+const last = createRoot(() => createMemo(() => lastValue(alertsAnswer())));
+export const activeAlerts = (): readonly Alert[] => last()?.alerts ?? [];
+export const pastAlerts = (): readonly Alert[] => last()?.past ?? [];
 /** The alerts that need attention. */
 export const firing = createRoot(() => createMemo(() => activeAlerts().filter(({ state }) => state === 'firing')));
 const firingByHost = createRoot(() => createMemo(() => groupBy(firing(), (alert) => alert.hostId)));
@@ -49,43 +52,34 @@ const firingByHost = createRoot(() => createMemo(() => groupBy(firing(), (alert)
 export const isUrgent = ({ severity }: Alert): boolean => rankOf(severity) < rankOf('warning');
 export const alertsOf = (hostId: string) => [...(firingByHost().get(hostId) ?? [])];
 
-let reloadedMs = 0;
-let streamedMs = 0;
-
-/** Shows the user's own change at once. If the request fails, the old data stays. */
-export function reloadAlerts(): Promise<void> {
-  reloadedMs = Date.now();
-  return alertsLoader.load();
+/** A request finds out whether the alerts can still be read. */
+function onProblem(): void {
+  if (isStreamed) void alertsAnswer.refresh();
 }
 
-const onProblem = () => void (streamedMs = 0);
-
 function openStream(): void {
-  if (store.alerts.length > STREAMED_MAX) return;
+  if (activeAlerts().length > STREAMED_MAX) return;
   const stream = client.watchAlerts({ everyMs: STREAM_EVERY_MS, repeats: true, onProblem }).subscribe({
     next({ atMs, ...list }) {
-      streamedMs = Date.now();
       if (list.alerts.length > STREAMED_MAX) stream.unsubscribe();
-      // A list from before the user's change would undo it.
-      if (client.serverNow() - atMs < Math.abs(streamedMs - reloadedMs)) alertsLoader.take(list);
+      // A list from before the last request could undo the user's change.
+      if (client.serverNow() - atMs >= Math.abs(Date.now() - askedMs)) return;
+      isStreamed = true;
+      alertsAnswer.take(shown(list));
     },
     error: onProblem,
   });
 }
 
-const pause = () => new Promise((resume) => setTimeout(resume, EVERY_MS));
+// The first answer tells whether the list is too long for the stream.
+createRoot(() => createReaction(openStream)(alertsAnswer));
 
-async function watch(): Promise<void> {
-  // The first answer tells whether the list is too long for the stream.
-  const first = alertsLoader.load();
-  void Promise.race([first, pause()]).then(openStream);
-  await first;
-  for (let round = 1; ; round++) {
-    await pause();
-    const isSilent = Math.abs(Date.now() - streamedMs) > SILENT_MS;
-    // The title of a hidden tab shows the number of alerts, too.
-    if (isSilent && (!document.hidden || round % HIDDEN_EVERY === 0)) await alertsLoader.load();
-  }
-}
-
-void watch();
+// Until the first page and the dialog of a rule use `alertsAnswer`.
+export const isComplete = (): boolean => alertsAnswer().state === 'fresh';
+export const isLoaded = (): boolean => last() !== undefined;
+export const reloadAlerts = alertsAnswer.refresh;
+export const alertsLoader = {
+  load: alertsAnswer.refresh,
+  loadedMs: () => (isLoaded() ? Date.now() : null),
+  error: (answer = alertsAnswer()) => ('reason' in answer && answer.reason) || null,
+};

@@ -15,7 +15,15 @@ import { type Claim, type Evidence, newSearch } from './evidence.ts';
 import type { Excuses } from './excuses.ts';
 import type { PlannedHold } from './planned-holds.ts';
 import type { Readings } from '../read/readings.ts';
-import { beginEarlier, endAlert, holdAlert, sendVerdict, standingOf, updateAlert, type WatchedAlert } from './watched-alert.ts';
+import {
+  beginEarlier,
+  endAlert,
+  holdAlert,
+  sendVerdict,
+  standingOf,
+  updateAlert,
+  type WatchedAlert,
+} from './watched-alert.ts';
 import type { Reading } from '../read/reading.ts';
 
 export interface ApplyPorts {

@@ -32,7 +32,11 @@ export function createChanges(clock: Clock): Changes {
     open(timeoutMs, begin, done) {
       if (stopped) return clock.defer(() => done(refusal('stopped', null)));
       const ticket = nextTicket++;
-      const settle = pending.add(timeoutMs, 'a majority of the brokers did not confirm the change of members in time', done);
+      const settle = pending.add(
+        timeoutMs,
+        'a majority of the brokers did not confirm the change of members in time',
+        done,
+      );
       clock.defer(() => {
         if (stopped) return;
         requested.set(ticket, settle);

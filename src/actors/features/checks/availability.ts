@@ -84,7 +84,10 @@ async function readTallies(pool: QueryPool, stepMs: Millis, startMs: Millis, end
   );
   const tallies: Tallies = new Map(
     series.map(({ group, timestampsMs, values, counts }) => {
-      const tallyAt = (at: number, known = counts?.[at] ?? 0) => ({ known, up: Math.round(known * (values?.[at] ?? 0)) });
+      const tallyAt = (at: number, known = counts?.[at] ?? 0) => ({
+        known,
+        up: Math.round(known * (values?.[at] ?? 0)),
+      });
       return [group?.['check'] ?? '', new Map(timestampsMs?.map((time, at) => [time, tallyAt(at)]))];
     }),
   );
@@ -102,7 +105,13 @@ export function createAvailability(pool: QueryPool, clock: Clock) {
     const groups = groupBy(unread, ([, { createdMs }]) => Math.ceil(createdMs / recordMs) * recordMs - 1);
     let problem = '';
     await forEachConcurrently([...groups], QUERIES_AT_ONCE, async ([endMs, group]) => {
-      const { tallies, complete, incompleteReason } = await readTallies(pool, 0, endMs - (endMs % stepMs), endMs, signal);
+      const { tallies, complete, incompleteReason } = await readTallies(
+        pool,
+        0,
+        endMs - (endMs % stepMs),
+        endMs,
+        signal,
+      );
       if (!complete) problem = incompleteReason;
       for (const [name, check] of complete ? group : [])
         cached(leftovers, check, () => new Map()).set(stepMs, tallies.get(name)?.values().next().value ?? NONE);
@@ -110,7 +119,11 @@ export function createAvailability(pool: QueryPool, clock: Clock) {
     return problem;
   }
 
-  return async (checks: readonly Named[], { steps, stepMs }: Range, signal?: AbortSignal): Promise<Json<'Availability'>> => {
+  return async (
+    checks: readonly Named[],
+    { steps, stepMs }: Range,
+    signal?: AbortSignal,
+  ): Promise<Json<'Availability'>> => {
     const now = clock.now();
     const startMs = (Math.floor(now / stepMs) - steps + 1) * stepMs;
     const firstStepOf = ({ createdMs }: StoredCheck): Millis => Math.floor((createdMs - 1) / stepMs) * stepMs;
@@ -129,6 +142,12 @@ export function createAvailability(pool: QueryPool, clock: Clock) {
       return { name, up: shareOf(total), known: Math.min(1, total.known / expected), steps: own.map(shareOf) };
     });
     const complete = all.complete && problem === '';
-    return { startMs, stepMs, checks: rows, complete, ...(!complete && { incompleteReason: all.incompleteReason || problem }) };
+    return {
+      startMs,
+      stepMs,
+      checks: rows,
+      complete,
+      ...(!complete && { incompleteReason: all.incompleteReason || problem }),
+    };
   };
 }

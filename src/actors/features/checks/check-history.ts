@@ -81,8 +81,18 @@ export async function readHistory(
     // A range may not be shorter than its step.
     const isOneStep = toMs - Math.max(fromMs, createdMs) < stepMs;
     const request = {
-      ...{ metric: 'check.available', function: 'avg', hostIds: [NO_HOST], labelFilters: { check }, stepMs: isOneStep ? 0 : stepMs },
-      ...{ startTime: toTimestamp(Math.max(fromMs, createdMs)), endTime: toTimestamp(toMs), consistency: vedette.v1.Consistency.EVENTUAL },
+      ...{
+        metric: 'check.available',
+        function: 'avg',
+        hostIds: [NO_HOST],
+        labelFilters: { check },
+        stepMs: isOneStep ? 0 : stepMs,
+      },
+      ...{
+        startTime: toTimestamp(Math.max(fromMs, createdMs)),
+        endTime: toTimestamp(toMs),
+        consistency: vedette.v1.Consistency.EVENTUAL,
+      },
     };
     const answer = await pool.call(
       (client, deadlineMs) => client.aggregate(request, { deadlineMs }),

@@ -69,7 +69,11 @@ export function createPublicPages(ports: StatusPorts): PublicPages {
       serve('GET /status/{name}/badge.svg', 'image/svg+xml', drawBadge),
     ],
     watch: (route) =>
-      route.method === 'GET' || !(route.path.startsWith(statusPageKind.path) || (route.method === 'DELETE' && route.path.startsWith(checkKind.path)))
+      route.method === 'GET' ||
+      !(
+        route.path.startsWith(statusPageKind.path) ||
+        (route.method === 'DELETE' && route.path.startsWith(checkKind.path))
+      )
         ? route
         : { ...route, handle: (request) => Promise.resolve(route.handle(request)).finally(cache.expire) },
     stop: cache.stop,

@@ -80,7 +80,9 @@ export function createStatusCache(ports: StatusPorts): StatusCache {
     if (pages === undefined) throw unavailable(`a broker answers with status ${status}`);
     if (!list.complete) throw unavailable('a broker cannot confirm that its states are current');
     const before = listed;
-    listed = new Map(pages.flatMap(({ checks, createdMs }) => Object.values(checks).map((check) => [check, createdMs?.[check] ?? 0])));
+    listed = new Map(
+      pages.flatMap(({ checks, createdMs }) => Object.values(checks).map((check) => [check, createdMs?.[check] ?? 0])),
+    );
     if ([...listed].some(([check, createdMs]) => before.get(check) !== createdMs)) history.expire();
     for (const [check, { createdMs }] of histories) if (listed.get(check) !== createdMs) histories.delete(check);
     copy = { pages: new Map(pages.map((page) => [page.name, page])), histories, updatedMs: Math.floor(clock.now()) };

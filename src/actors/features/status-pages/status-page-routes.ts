@@ -114,7 +114,10 @@ export function statusPageRoutes(ports: DocumentPorts, checks: Pick<Checks, 'nam
       const note = noteOf(body, nextId, now());
       // A request is repeated if its answer was lost.
       const isSame = ({ kind, text, startMs, endMs }: Note): boolean =>
-        kind === note.kind && text === note.text && endMs === note.endMs && (body.start === undefined ? startMs <= note.startMs : startMs === note.startMs);
+        kind === note.kind &&
+        text === note.text &&
+        endMs === note.endMs &&
+        (body.start === undefined ? startMs <= note.startMs : startMs === note.startMs);
       const same = all.find(isSame);
       return same === undefined ? save([...withRoom(all, now()), note], 'published', note) : changed(same, null);
     }),

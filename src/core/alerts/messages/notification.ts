@@ -104,7 +104,12 @@ function withHost(text: string, host: string): string {
 }
 
 /** @param rule undefined if it was deleted. @param title that of its check. */
-export function toNotification(receiver: string, alert: AgreedAlert, rule: Rule | undefined, title?: string): NotifiedAlert {
+export function toNotification(
+  receiver: string,
+  alert: AgreedAlert,
+  rule: Rule | undefined,
+  title?: string,
+): NotifiedAlert {
   const { subject, host, severity, annotations, value, firedMs, state, sinceMs } = alert;
   return {
     id: alertId(alert),
@@ -120,7 +125,8 @@ export function toNotification(receiver: string, alert: AgreedAlert, rule: Rule 
     endedMs: state === 'ended' ? sinceMs : null,
     why: adviceOf(rule, alert),
     isOwnWhy: rule?.why === builtInRules.get(alert.rule)?.why,
-    ...(state === 'ended' && alert.notified.includes(receiver) && { resolved: rule ? resolvedText(rule, alert, title) : '' }),
+    ...(state === 'ended' &&
+      alert.notified.includes(receiver) && { resolved: rule ? resolvedText(rule, alert, title) : '' }),
     ...(state === 'ended' && alert.endNote && { endNote: alert.endNote }),
     ...(alert.ties && { ties: alert.ties }),
     ...(rule?.about === 'broker' && { isAboutBroker: true }),

@@ -106,13 +106,16 @@ export function endText(rule: Rule, { subject, host, value, text, labels }: Agre
   if (rule.hasUsualMessage && rule.resolved !== '') return text;
   // The text cannot be made again from what is recorded.
   const lacksLabels = Object.keys(labels).length === 0 && rule.message.includes('{labels.');
-  if (lacksLabels || rule.prometheus !== null || hasReason(rule) || rule.message.includes('{related.'))
-    return text;
+  if (lacksLabels || rule.prometheus !== null || hasReason(rule) || rule.message.includes('{related.')) return text;
   return alertText(rule, host || subject, value, { labels, title });
 }
 
 /** Says what works again; '' if the rule has no words for it, or no value has ended the alert. */
-export function resolvedText(rule: Rule, { subject, host, value, labels, endNote }: AgreedAlert, title?: string): string {
+export function resolvedText(
+  rule: Rule,
+  { subject, host, value, labels, endNote }: AgreedAlert,
+  title?: string,
+): string {
   const isUnwatched = rule.off || (rule.promql === '' && levelOf(rule, value) === 'breached');
   if (isUnwatched || endNote || !rule.hasUsualMessage || rule.resolved === '') return '';
   const named = rule.resolved.includes('{labels.') ? labels : {};

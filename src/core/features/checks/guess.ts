@@ -84,7 +84,8 @@ const MADE_TITLE = new RegExp(`^(?:(${KINDS.join('|')}) (?:on|to|of) )?(\\[.*\\]
 export function withoutAddress(title: string, name: string): string {
   const [, what, host = '', port] = MADE_TITLE.exec(title) ?? [];
   const start = spelled(`${what === 'DNS' ? 'dns-' : ''}${host}`).slice(0, 58);
-  const isMade = start !== '' && name.startsWith(start) && (what !== undefined || port !== undefined || host.includes('.'));
+  const isMade =
+    start !== '' && name.startsWith(start) && (what !== undefined || port !== undefined || host.includes('.'));
   if (!isMade) return title;
   return what === undefined ? 'Web site' : what.replace(/^Port \d+$/, 'Service');
 }

@@ -72,7 +72,9 @@ const Check = z.object({
   certificateEndMs: time.nullable().describe('The earliest expiry that its agents see.'),
   renewal,
   belongsTo: text.exactOptional().describe('The id of its host, by `host` or by `url`. Missing if it has none.'),
-  createdMs: time.exactOptional().describe('Its history begins then. Earlier samples with its name are of a deleted check.'),
+  createdMs: time
+    .exactOptional()
+    .describe('Its history begins then. Earlier samples with its name are of a deleted check.'),
   lastPingMs: time.nullable().describe('The last call of a scheduled job.'),
   dueMs: time.exactOptional().describe('A scheduled job is late after this time.'),
   pingUrl: text
