@@ -4,7 +4,8 @@ import chart from 'virtual:raft-chart';
 import { type ActKind, createLab, type Lab } from '../scenarios/engine/sim/lab.ts';
 import { createRecorder, type Recorder } from '../src/actors/base/inspector/recorder.ts';
 import type { Inspector } from '../src/streams/charts/inspector.ts';
-import { type Change, eventsOf, type StoryEvent } from '../web/src/break-it/story.ts';
+import { fresh } from '../web/src/answers/answer.ts';
+import { type Change, eventsOf, type StoryEvent, type Wish } from '../web/src/break-it/story.ts';
 import { tracksOf } from '../web/src/pages/inspector/recording-source.ts';
 import type { Fault, Message, Source } from '../web/src/pages/inspector/source.ts';
 import { processOf, type Track } from '../web/src/pages/inspector/track.ts';
@@ -138,6 +139,7 @@ export function createSession(story: Story) {
     tracks,
     messages,
     faults,
+    answer: () => fresh(null),
     problem,
     get began() {
       return lab.epoch;
@@ -160,8 +162,8 @@ export function createSession(story: Story) {
     /** Messages under way, and those that were lost just now. */
     parcels: () => mail.parcels(lab.epoch + now()),
     heard: (id: string) => mail.heard(id),
-    act(kind: ActKind, id: string): void {
-      lab.act(kind, (lab.names as readonly string[]).indexOf(id));
+    act(...wishes: Wish[]): void {
+      for (const { kind, id } of wishes) lab.act(kind as ActKind, (lab.names as readonly string[]).indexOf(id));
       if (speed() === 'pause') setSpeed('slow');
       show();
     },

@@ -1,23 +1,27 @@
 // The page of `vedette inspect FILE`.
-import { createResource, Show } from 'solid-js';
 import { render } from 'solid-js/web';
+import { Answered } from './answers/answered.tsx';
+import { createRouteAnswer } from './answers/read.ts';
 import { BareFrame } from './frame/bare-frame.tsx';
 import { Inspector } from './pages/inspector/inspector.tsx';
 import { createRecordingSource } from './pages/inspector/recording-source.ts';
 import { request } from './parts/api.ts';
 
+/** A recording may have hundreds of megabytes. */
+const PATIENCE_MS = 60_000;
+
 const loadChart = (name: string) => request('GET /api/v1/charts/{name}', { params: { name } });
 
 function Page() {
-  const [source] = createResource(async () => createRecordingSource(await request('GET /api/v1/recording'), loadChart));
+  const recording = createRouteAnswer('GET /api/v1/recording', { patienceMs: PATIENCE_MS });
   return (
     <BareFrame title="Recording">
-      <Show when={source.error}>
-        <p class="notice" role="alert">
-          The recording could not be loaded: {String(source.error?.message)}
-        </p>
-      </Show>
-      <Show when={source.error === undefined && source()}>{(loaded) => <Inspector source={loaded()} />}</Show>
+      <Answered answer={recording()} what="the recording">
+        {(loaded) => {
+          const source = createRecordingSource(loaded(), loadChart);
+          return <Inspector source={source} />;
+        }}
+      </Answered>
     </BareFrame>
   );
 }

@@ -1,14 +1,20 @@
 // The buttons and the list of events, for a simulated cluster (the lab) or a real one (the map).
 import { createSignal, For, Index, type JSX, Show } from 'solid-js';
 import './break-it.css';
-import { type ActKind, endings, type Fault, leaderOf, type Member, type StoryEvent } from './story.ts';
+import { endings, type Fault, leaderOf, type Member, type StoryEvent, type Wish } from './story.ts';
 
 export interface Breakable {
   readonly members: () => readonly Member[];
   readonly events: () => readonly StoryEvent[];
   /** The faults that this user can cause. */
   readonly offered: () => readonly Fault[];
-  act(kind: ActKind, id: string): void;
+  /** The parts besides the members that can be broken. */
+  readonly others?: () => readonly { readonly id: string; readonly name: string; readonly faults: readonly Fault[] }[];
+  /** True while an act is under way. The buttons ignore clicks until then. */
+  readonly isBusy?: () => boolean;
+  /** False if events may be missing. */
+  readonly isKnown?: () => boolean;
+  act(...wishes: Wish[]): void;
   /** Returns the text of a scenario file with the acts so far. */
   save(): string;
 }
@@ -47,22 +53,28 @@ const SUGGESTIONS = [
   },
 ] as const;
 
+/** The attributes of a button that acts. Unlike `disabled`, they leave the focus where it is. */
+export const busy = ({ isBusy }: Breakable) => ({ 'aria-busy': isBusy?.(), 'aria-disabled': isBusy?.() });
+
 export function hit(cluster: Breakable, fault: Fault, hitsMajority = false): void {
   const leader = leaderOf(cluster.members());
   if (leader === undefined) return;
   const others = cluster.members().filter(({ id, role }) => id !== leader.id && role !== 'learner');
   const more = others.slice(0, hitsMajority ? Math.ceil(others.length / 2) : 0);
-  for (const { id } of [leader, ...more]) cluster.act(fault, id);
+  cluster.act(...[leader, ...more].map(({ id }) => ({ kind: fault, id })));
 }
 
 export function Headline(props: { cluster: Breakable; title: string; text: string }) {
   const { cluster } = props;
-  const broken = () => cluster.members().filter(({ faults }) => faults.length > 0);
+  const broken = () =>
+    [...cluster.members().map((one) => ({ ...one, name: one.id })), ...(cluster.others?.() ?? [])].filter(
+      ({ faults }) => faults.length > 0,
+    );
   const label = () =>
-    broken().length === 0 ? 'Crash the leader' : `Heal ${broken().length > 1 ? 'them all' : broken()[0]?.id}`;
+    broken().length === 0 ? 'Crash the leader' : `Heal ${broken().length > 1 ? 'them all' : broken()[0]?.name}`;
   function press(): void {
     if (broken().length === 0) return hit(cluster, 'crash');
-    for (const { id, faults } of broken()) for (const fault of faults) cluster.act(endings[fault], id);
+    cluster.act(...broken().flatMap(({ id, faults }) => faults.map((fault) => ({ kind: endings[fault], id }))));
   }
   return (
     <header>
@@ -74,6 +86,7 @@ export function Headline(props: { cluster: Breakable; title: string; text: strin
             type="button"
             class="primary"
             disabled={broken().length === 0 && !leaderOf(cluster.members())}
+            {...busy(cluster)}
             onClick={press}
           >
             {label()}
@@ -95,7 +108,8 @@ export function FaultButtons(props: { cluster: Breakable; member: Member }) {
             type="button"
             aria-label={`${label(fault)} ${props.member.id}`}
             disabled={fault !== 'crash' && has('crash')}
-            onClick={() => props.cluster.act(has(fault) ? endings[fault] : fault, props.member.id)}
+            {...busy(props.cluster)}
+            onClick={() => props.cluster.act({ kind: has(fault) ? endings[fault] : fault, id: props.member.id })}
           >
             {label(fault)}
           </button>
@@ -132,7 +146,11 @@ export function Story(props: {
       <ol tabindex="0">
         <Index
           each={cluster.events()}
-          fallback={<li class="muted nothing">Nothing yet. This list will have the real times.</li>}
+          fallback={
+            <li class="muted nothing">
+              {cluster.isKnown?.() === false ? 'Not known.' : 'Nothing yet. This list will have the real times.'}
+            </li>
+          }
         >
           {(event) => (
             <li data-major={event().isAct}>
@@ -164,6 +182,7 @@ export function Story(props: {
                 type="button"
                 data-done={isDone(one.proof)}
                 disabled={!isWhole()}
+                {...busy(cluster)}
                 onClick={() => hit(cluster, one.fault, 'hitsMajority' in one)}
               >
                 <i aria-hidden="true" />

@@ -32,6 +32,9 @@ export interface Act {
   readonly id: string;
 }
 
+/** An act that the user asks for. */
+export type Wish = Omit<Act, 'at'>;
+
 /** A transition of a broker's member of the control group. */
 export interface Change extends Transition {
   readonly id: string;

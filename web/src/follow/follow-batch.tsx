@@ -1,6 +1,7 @@
 // Lets the user choose a host, and draws the way of its next batch as a sequence diagram.
 import { createMemo, createSignal, For, Index, onCleanup, Show } from 'solid-js';
 import { FOLLOW_MARK } from '../../../src/core/data/cluster/follow-mark.ts';
+import { type Answer, lastValue } from '../answers/answer.ts';
 import { client, messageOf, request } from '../parts/api.ts';
 import { timeOfDay } from '../parts/format.ts';
 import { Problem } from '../parts/problem.tsx';
@@ -9,15 +10,17 @@ import { followBatch } from './follow.ts';
 import type { Line, Seen, Sequence } from './sequence.ts';
 import './follow.css';
 
-export function FollowBatch(props: { hosts: readonly Host[] }) {
-  const hosts = createMemo(() => props.hosts.filter(hasAgent));
+export function FollowBatch(props: { hosts: Answer<{ readonly hosts: readonly Host[] }> }) {
+  const hosts = createMemo(() => lastValue(props.hosts)?.hosts.filter(hasAgent) ?? []);
   const [chosen, setChosen] = createSignal<string>();
   const host = createMemo(
     () => chosen() ?? (hosts().find(({ state }) => state === 'online') ?? hosts()[0])?.hostId ?? '',
   );
   /** Brokers leave the hosts of a shard out of the list while it is down. */
   const ids = () => [...new Set([...hosts().map(({ hostId }) => hostId), host()])];
-  const state = () => hosts().find(({ hostId }) => hostId === host())?.state ?? 'not listed';
+  const isFresh = () => props.hosts.state === 'fresh';
+  const state = () =>
+    !isFresh() ? 'in an unknown state' : (hosts().find(({ hostId }) => hostId === host())?.state ?? 'not listed');
   const [running, setRunning] = createSignal<{ unsubscribe(): void }>();
   const [sequence, setSequence] = createSignal<Sequence | null>(null);
   const [problem, setProblem] = createSignal('');
@@ -70,7 +73,7 @@ export function FollowBatch(props: { hosts: readonly Host[] }) {
           <For each={ids()}>
             {(id) => (
               <option value={id} selected={id === host()}>
-                {hostName(id) || 'No hosts'}
+                {hostName(id) || (isFresh() ? 'No hosts' : '–')}
               </option>
             )}
           </For>

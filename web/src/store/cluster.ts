@@ -1,5 +1,7 @@
-// The health of the cluster. It is polled every few seconds, and more often while something is wrong.
-import { createSignal } from 'solid-js';
+// The health of the cluster. It is read every few seconds, and more often while something is wrong.
+import { createMemo, createRoot, createSignal } from 'solid-js';
+import { freshValue } from '../answers/answer.ts';
+import { createAnswer } from '../answers/read.ts';
 import { type Json, ApiError, request } from '../parts/api.ts';
 import { isSubscribed, lastArrival } from '../stream/connection.ts';
 import { fetchHosts } from './long-lists.ts';
@@ -42,14 +44,16 @@ const unknown: ClusterHealth = {
   storage: null,
   missing: '',
 };
+/** What the last request has found, and what the pages show of it. */
+let last = { found: unknown, shown: unknown };
+let slowTimer: ReturnType<typeof setTimeout> | undefined;
 
-const [clusterHealth, setClusterHealth] = createSignal(unknown);
 const [retention, setRetention] = createSignal<Retention | null>(null, {
   equals: (a, b) => a?.samplesMs === b?.samplesMs && a?.minutesMs === b?.minutesMs && a?.bytesMax === b?.bytesMax,
 });
 /** True from when a request for the status takes long, until one is quick again. Overloaded brokers are slow to say that they are. */
 const [isSlow, setSlow] = createSignal(false);
-export { clusterHealth, isSlow, retention };
+export { isSlow, retention };
 
 /** True if the states and values of hosts are outdated. */
 export const isClusterUnavailable = () => clusterHealth().state === 'none' || clusterHealth().state === 'silent';
@@ -75,9 +79,12 @@ function healthOf({ leader, brokers, shards, overloaded = [], storage }: Json<'C
   };
 }
 
-async function ask(): Promise<ClusterHealth> {
+/** Overloaded brokers often fail to answer. */
+const lastOverloaded = () => (Date.now() - answeredAt < OVERLOAD_KEPT_MS ? last.shown.overloaded : []);
+
+async function ask(signal: AbortSignal): Promise<ClusterHealth> {
   try {
-    const status = await request('GET /api/v1/cluster/status');
+    const status = await request('GET /api/v1/cluster/status', { signal });
     answeredAt = Date.now();
     setRetention(status.retention ?? null);
     const health = healthOf(status);
@@ -87,38 +94,39 @@ async function ask(): Promise<ClusterHealth> {
     const { reason } = await fetchHosts();
     return { ...health, missing: reason };
   } catch (error) {
+    if (signal.aborted) throw error;
     // If the dashboard does not respond, the state of the brokers is unknown, and the page shows a lost connection instead. And brokers are not
     // silent as long as rows arrive.
     const isRefused = error instanceof ApiError && error.code === 'UNAVAILABLE';
     const isSilent = isRefused && Date.now() - lastArrival() > SILENT_MS;
-    // Overloaded brokers often fail to answer.
-    const overloaded = Date.now() - answeredAt < OVERLOAD_KEPT_MS ? clusterHealth().overloaded : [];
-    return isSilent ? { ...clusterHealth(), state: 'silent', overloaded } : { ...unknown, overloaded };
+    const health = { ...unknown, overloaded: lastOverloaded() };
+    return isSilent ? { ...health, state: 'silent', brokers: last.shown.brokers } : health;
   }
 }
 
-async function watch(): Promise<void> {
-  let before = unknown;
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  for (;;) {
-    const askedAt = Date.now();
-    timer ??= setTimeout(() => setSlow(true), SLOW_MS);
-    const health = await ask();
-    // The wait goes on if no broker answered: a request to frozen brokers fails just before it would count as slow.
-    if (health.state !== 'silent') {
-      clearTimeout(timer);
-      timer = undefined;
-    }
-    // A request that fails does not show that the brokers are quick.
-    if (answeredAt >= askedAt) setSlow(Date.now() - askedAt >= SLOW_MS);
-    // A problem is shown only if the next request confirms it, because elections take just a fraction of a second.
-    if (health.state === 'quorum' || health.state === 'unknown' || health.state === before.state)
-      setClusterHealth(health);
-    else setClusterHealth({ ...clusterHealth(), overloaded: health.overloaded });
-    before = health;
-    const wait = health.state === 'quorum' && health.missing === '' ? HEALTHY_POLL_MS : UNHEALTHY_POLL_MS;
-    await new Promise((resume) => setTimeout(resume, wait));
+async function check(_: undefined, signal: AbortSignal): Promise<typeof last> {
+  const askedAt = Date.now();
+  slowTimer ??= setTimeout(() => setSlow(true), SLOW_MS);
+  const found = await ask(signal);
+  // The wait goes on if no broker answered: a request to frozen brokers fails just before it would count as slow.
+  if (found.state !== 'silent') {
+    clearTimeout(slowTimer);
+    slowTimer = undefined;
   }
+  // A request that fails does not show that the brokers are quick.
+  if (answeredAt >= askedAt) setSlow(Date.now() - askedAt >= SLOW_MS);
+  // A problem is shown only if the next request confirms it, because elections take just a fraction of a second.
+  const isSure = found.state === 'quorum' || found.state === 'unknown' || found.state === last.found.state;
+  last = { found, shown: isSure ? found : { ...last.shown, overloaded: found.overloaded } };
+  return last;
 }
 
-void watch();
+export const clusterHealth = createRoot(() => {
+  const answer = createAnswer({
+    name: 'health of the cluster',
+    ask: check,
+    everyMs: (now) => (now?.found.state === 'quorum' && now.found.missing === '' ? HEALTHY_POLL_MS : UNHEALTHY_POLL_MS),
+    inBackground: true,
+  });
+  return createMemo((): ClusterHealth => freshValue(answer())?.shown ?? { ...unknown, overloaded: lastOverloaded() });
+});

@@ -1,50 +1,34 @@
-import { For, Show } from 'solid-js';
+import { createMemo, Index, Show } from 'solid-js';
 import { fixed } from '../../../../src/core/base/text/rounding.ts';
+import { lastValue } from '../../answers/answer.ts';
 import { hostPath, link } from '../../frame/address.ts';
-import type { Broker, ClusterData } from './cluster-data.ts';
-import { lacksHistory } from './missing-history.tsx';
-
-const STATES: Readonly<Record<string, readonly [words: string, tone: string]>> = {
-  up: ['up', 'ok'],
-  suspect: ['late', 'warn'],
-  down: ['down', 'bad'],
-};
-
-function stateOf(
-  { state, membership, storageUncertain }: Broker,
-  hasGaps: boolean,
-): readonly [words: string, tone: string] {
-  if (state !== 'up') return STATES[state] ?? [state, 'warn'];
-  if (membership !== 'member') return [membership, 'warn'];
-  if (storageUncertain.length > 0) return ['up, storage uncertain', 'warn'];
-  return hasGaps ? ['up, lacks history', 'warn'] : ['up', 'ok'];
-}
+import { timeText } from '../map/parts.ts';
+import { brokerRows, leaderText } from './broker-rows.ts';
+import type { ClusterData } from './cluster-data.ts';
 
 export function Brokers(props: { data: ClusterData }) {
-  const shards = () => props.data.status?.shards.length ?? 0;
-  const isCluster = () => props.data.brokers.length > 1;
-  const pill = (broker: Broker) => stateOf(broker, lacksHistory(props.data, broker.id));
+  const rows = createMemo(() => brokerRows(props.data.layout(), props.data.map()));
+  const shards = () => lastValue(props.data.layout())?.status.shards.length;
+  const isCluster = () => rows().length > 1;
   /** The connections of a broker to the others, as it reports them. */
   const links = (id: string) => {
-    const own = props.data.links.filter(({ from }) => from === id);
+    const own = props.data.links().filter(({ from }) => from === id);
     const missing = own.filter(({ state }) => state !== 'up').map(({ to }) => to);
     if (own.length === 0) return '–';
     return missing.length === 0 ? `to all ${own.length}` : `not to ${missing.join(', ')}`;
   };
   const latencies = (id: string) =>
-    props.data.links.flatMap(({ from, to, latencyMs }) =>
-      from === id && latencyMs !== null ? `${to} ${fixed(latencyMs, latencyMs < 10 ? 1 : 0)}` : [],
-    );
+    props.data
+      .links()
+      .flatMap(({ from, to, latencyMs }) =>
+        from === id && latencyMs !== null ? `${to} ${fixed(latencyMs, latencyMs < 10 ? 1 : 0)}` : [],
+      );
   return (
     <section class="card part">
       <header>
         <h2>Brokers</h2>
-        <Show when={isCluster() && props.data.status}>
-          {(status) => (
-            <span class="muted small">
-              {status().leader === null ? 'no leader' : `${status().leader} leads`} · term {status().term}
-            </span>
-          )}
+        <Show when={isCluster()}>
+          <span class="muted small">{leaderText(props.data.layout(), props.data.map())}</span>
         </Show>
       </header>
       <div class="scroll">
@@ -63,33 +47,34 @@ export function Brokers(props: { data: ClusterData }) {
             </tr>
           </thead>
           <tbody>
-            <For each={props.data.brokers}>
+            <Index each={rows()}>
               {(broker) => (
-                <tr data-broker={broker.id}>
+                <tr data-broker={broker().id}>
                   <th scope="row">
-                    <a href={link(hostPath(`vedette/${broker.id}`))} title={`Charts of ${broker.id}`}>
-                      {broker.id}
+                    <a href={link(hostPath(`vedette/${broker().id}`))} title={`Charts of ${broker().id}`}>
+                      {broker().id}
                     </a>
                   </th>
                   <td>
-                    <span class="pill" data-tone={pill(broker)[1]}>
-                      {pill(broker)[0]}
+                    <span class="pill" data-tone={broker().state[1]}>
+                      {broker().state[0]}
                     </span>
                   </td>
                   <td>
-                    <span class="pill" data-tone={broker.role === 'leader' && isCluster() ? 'lead' : undefined}>
-                      {broker.role}
-                    </span>
+                    <span class="pill" data-tone={isCluster() ? broker().role[1] : undefined}>
+                      {broker().role[0]}
+                    </span>{' '}
+                    <Show when={broker().silentSinceMs}>
+                      {(sinceMs) => <span class="muted small">since {timeText(sinceMs())}</span>}
+                    </Show>
                   </td>
-                  <td class="number">
-                    {broker.leads.length} of {shards()}
-                  </td>
-                  <td class="muted wide-only">{links(broker.id)}</td>
-                  <td class="muted wide-only">{latencies(broker.id).join(' · ') || '–'}</td>
-                  <td class="muted wide-only">{broker.grpc}</td>
+                  <td class="number">{broker().leads === null ? '–' : `${broker().leads} of ${shards()}`}</td>
+                  <td class="muted wide-only">{links(broker().id)}</td>
+                  <td class="muted wide-only">{latencies(broker().id).join(' · ') || '–'}</td>
+                  <td class="muted wide-only">{broker().address}</td>
                 </tr>
               )}
-            </For>
+            </Index>
           </tbody>
         </table>
       </div>

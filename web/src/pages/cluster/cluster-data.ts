@@ -1,57 +1,32 @@
-// Reads the state of the cluster: `GET /api/v1/cluster/status` and `nodes` in docs/protocol.md, and the connections between brokers.
-import { batch, createSignal } from 'solid-js';
-import { createStore, reconcile } from 'solid-js/store';
-import { type Json, isTransient, messageOf, request } from '../../parts/api.ts';
-import type { Host } from '../../store/host.ts';
-import { poll } from '../../parts/poll.ts';
-import { fetchHosts } from '../../store/long-lists.ts';
+// Reads the state of the cluster. One broker tells the layout, and each broker tells its own role, as on the map.
+import { combine, freshValue, lastValue } from '../../answers/answer.ts';
+import { createRouteAnswer } from '../../answers/read.ts';
+import type { Json } from '../../parts/api.ts';
+import { readHosts, readMap } from '../map/readings.ts';
 
-export type Broker = Json<'NodeStatus'>;
 export type Shard = Json<'ShardStatus'>;
-type Status = Json<'ClusterStatus'>;
+export type Status = Json<'ClusterStatus'>;
 
 /** One side's view of the connection between two brokers. */
 export type Link = Json<'LinkStatus'>;
 
-export interface ClusterData {
-  readonly brokers: readonly Broker[];
-  readonly links: readonly Link[];
-  readonly hosts: readonly Host[];
-  readonly status: Status | null;
-}
-
 const EVERY_MS = 1_000;
+/** A request to frozen brokers takes longer to fail. */
+const PATIENCE_MS = 2_000;
 
-/** Polls the state of the cluster. If a request fails, the last known state remains. */
 export function createClusterData() {
-  const [data, setData] = createStore<{ -readonly [Key in keyof ClusterData]: ClusterData[Key] }>({
-    brokers: [],
-    links: [],
-    hosts: [],
-    status: null,
-  });
-  const [problem, setProblem] = createSignal<string | null>(null);
-
-  async function load(): Promise<void> {
-    try {
-      const [status, { nodes }, { links }, { hosts }] = await Promise.all([
-        request('GET /api/v1/cluster/status'),
-        request('GET /api/v1/cluster/nodes'),
-        request('GET /api/v1/cluster/links'),
-        fetchHosts(),
-      ]);
-      batch(() => {
-        setData('status', reconcile(status));
-        setData('brokers', reconcile(nodes, { key: 'id' }));
-        setData('links', links);
-        setData('hosts', hosts);
-        setProblem(null);
-      });
-    } catch (error) {
-      if (!isTransient(error)) setProblem(messageOf(error));
-    }
-  }
-
-  poll(() => EVERY_MS, load);
-  return { data: data as ClusterData, problem };
+  const options = { everyMs: EVERY_MS, patienceMs: PATIENCE_MS };
+  const status = createRouteAnswer('GET /api/v1/cluster/status', options);
+  const nodes = createRouteAnswer('GET /api/v1/cluster/nodes', options);
+  // A broker that does not answer has no links in the list.
+  const links = createRouteAnswer('GET /api/v1/cluster/links', { everyMs: EVERY_MS, doubt: () => undefined });
+  const hosts = readHosts();
+  return {
+    layout: () => combine({ status: status(), list: nodes() }),
+    map: readMap(),
+    links: (): readonly Link[] => freshValue(links())?.links ?? [],
+    hosts: () => lastValue(hosts())?.hosts ?? [],
+  };
 }
+
+export type ClusterData = ReturnType<typeof createClusterData>;

@@ -1,18 +1,28 @@
 import { createMemo, For } from 'solid-js';
+import { lastValue } from '../../answers/answer.ts';
 import { timeOfDay } from '../../parts/format.ts';
 import type { ClusterData } from './cluster-data.ts';
-import type { Member } from './control-group.ts';
 import { gathered, type RecentEvent, recentEvents } from './recent-events.ts';
 
-export function Events(props: { data: ClusterData; members: readonly Member[] }) {
-  const events = createMemo((before: RecentEvent[]) => recentEvents(before, props.data, props.members), []);
+export function Events(props: { data: ClusterData }) {
+  const events = createMemo(
+    (before: RecentEvent[]) =>
+      recentEvents(before, {
+        links: props.data.links(),
+        hosts: props.data.hosts(),
+        status: lastValue(props.data.layout())?.status,
+        members: lastValue(props.data.map())?.brokers ?? [],
+      }),
+    [],
+  );
+  const isKnown = () => props.data.layout().state === 'fresh' && props.data.map().state === 'fresh';
   return (
     <section class="card part">
       <header>
         <h2>Recent events</h2>
       </header>
       <ol class="events">
-        <For each={gathered(events())} fallback={<li class="muted">Nothing yet.</li>}>
+        <For each={gathered(events())} fallback={<li class="muted">{isKnown() ? 'Nothing yet.' : 'Not known.'}</li>}>
           {({ at, text, tone }) => (
             <li data-tone={tone}>
               <time>{timeOfDay(at)}</time>

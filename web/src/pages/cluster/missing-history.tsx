@@ -1,17 +1,14 @@
 // Notices about the brokers that lack history.
 import { For, Show } from 'solid-js';
 import { count, dayAndTime } from '../../parts/format.ts';
-import type { ClusterData } from './cluster-data.ts';
-
-export const lacksHistory = ({ status }: ClusterData, id: string): boolean =>
-  status?.missingHistory?.some((gaps) => gaps.broker === id && gaps.missingFiles + gaps.copyingShards > 0) === true;
+import type { Status } from './cluster-data.ts';
 
 const rangeOf = ({ fromMs, toMs }: { readonly fromMs: number; readonly toMs: number }): string =>
   `${fromMs === 0 ? 'up' : `from ${dayAndTime(fromMs)}`} to ${dayAndTime(toMs)}`;
 
-export function MissingHistory(props: { data: ClusterData }) {
+export function MissingHistory(props: { status: Status | undefined }) {
   return (
-    <For each={props.data.status?.missingHistory}>
+    <For each={props.status?.missingHistory}>
       {(gaps) => (
         <>
           <Show when={gaps.copyingShards > 0}>

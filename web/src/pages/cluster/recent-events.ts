@@ -1,7 +1,15 @@
 // Derives recent events from the state of the cluster, in which every state has a start time.
-import type { ClusterData, Link } from './cluster-data.ts';
+import type { Json } from '../../parts/api.ts';
 import { isElection } from '../../parts/elections.ts';
-import type { Member } from './control-group.ts';
+import type { Host } from '../../store/host.ts';
+import type { Link, Status } from './cluster-data.ts';
+
+interface Known {
+  readonly links: readonly Link[];
+  readonly hosts: readonly Host[];
+  readonly status: Status | undefined;
+  readonly members: readonly Json<'MapBroker'>[];
+}
 
 export interface RecentEvent {
   readonly at: number;
@@ -23,7 +31,7 @@ const HOST_WORDS: Readonly<Record<string, readonly [one: string, many: string, t
 const TOGETHER_MS = 20_000;
 const NAMED_MAX = 3;
 
-function leaderChanges(members: readonly Member[]): RecentEvent[] {
+function leaderChanges(members: Known['members']): RecentEvent[] {
   return members.flatMap(({ id, transitions }) =>
     transitions
       .filter(isElection)
@@ -45,7 +53,7 @@ function brokerChanges(links: readonly Link[]): RecentEvent[] {
 }
 
 /** Only shard events are taken from the cluster's log. The page derives the others itself, which is faster and needs no quorum. */
-function shardChanges(status: ClusterData['status']): RecentEvent[] {
+function shardChanges(status: Known['status']): RecentEvent[] {
   const texts = new Map<number, string[]>();
   for (const { atMs, state, message } of status?.events ?? [])
     if (state === 'shards') texts.set(atMs, [...(texts.get(atMs) ?? []), message]);
@@ -53,11 +61,7 @@ function shardChanges(status: ClusterData['status']): RecentEvent[] {
 }
 
 /** Returns the events, newest first. `before` has the earlier result, which is the only record of states that have since ended. */
-export function recentEvents(
-  before: readonly RecentEvent[],
-  { links, hosts, status }: Pick<ClusterData, 'links' | 'hosts' | 'status'>,
-  members: readonly Member[],
-): RecentEvent[] {
+export function recentEvents(before: readonly RecentEvent[], { links, hosts, status, members }: Known): RecentEvent[] {
   const ofHosts = hosts.flatMap(({ hostId: id, state, stateSince: at }): RecentEvent[] => {
     const [words, , tone] = HOST_WORDS[state] ?? [];
     return words === undefined || tone === undefined || at === null

@@ -1,7 +1,8 @@
 // The context of a machine, and its latest transitions.
-import { createMemo, createSignal, For, Show } from 'solid-js';
+import { createMemo, For, Show } from 'solid-js';
+import { freshValue } from '../../answers/answer.ts';
+import { createAnswer } from '../../answers/read.ts';
 import { shortDuration, timeOfDay } from '../../parts/format.ts';
-import { poll } from '../../parts/poll.ts';
 import type { Source } from './source.ts';
 import { eventName, type Track } from './track.ts';
 
@@ -24,15 +25,13 @@ function valueText(value: unknown): string {
 }
 
 export function Context(props: { source: Source; id: string }) {
-  const [context, setContext] = createSignal<Readonly<Record<string, unknown>> | null>(null);
-  poll(
-    () => EVERY_MS,
-    async () => {
-      const { id } = props;
-      const answer = await props.source.context(id);
-      if (id === props.id) setContext(answer);
-    },
-  );
+  const answer = createAnswer({
+    name: 'context',
+    input: () => props.id,
+    ask: (id) => props.source.context(id),
+    everyMs: EVERY_MS,
+  });
+  const context = () => freshValue(answer());
   const names = createMemo(() => Object.keys(context() ?? {}), [], { equals: (a, b) => String(a) === String(b) });
   return (
     <section class="card context">

@@ -1,16 +1,17 @@
 // The inspector, for any source (source.ts). All machines are on the left, with the chart of the chosen one beside them.
-import { createMemo, createSignal, For, type JSX, Show } from 'solid-js';
+import { createMemo, For, type JSX, Show } from 'solid-js';
 import { Notice } from '../../parts/problem.tsx';
 import './inspector.css';
 import { query, setQuery } from '../../frame/address.ts';
 import { useKeys } from '../../frame/keyboard.ts';
 import { Context, RecentTransitions, clockText } from './details.tsx';
+import { createInstant } from './instant.ts';
 import { createLiveSource } from './live-source.ts';
-import { MachineCard } from './machine-card.tsx';
+import { MachineCard, Successor } from './machine-card.tsx';
 import { MachineTree } from './machine-tree.tsx';
 import type { Source } from './source.ts';
 import { Timeline } from './timeline.tsx';
-import { processOf, stateAt, type Track, UNKNOWN } from './track.ts';
+import { isControl, processOf, stateAt, type Track, UNKNOWN } from './track.ts';
 
 const byId = (a: Track, b: Track): number => a.id.localeCompare(b.id, undefined, { numeric: true });
 
@@ -22,7 +23,7 @@ const interest = ({ state }: Track): number =>
  * answers, or if it follows while another one stands for election and none leads. Without a control group, it is the first machine.
  */
 function mostInteresting(tracks: ReadonlyMap<string, Track>, before: string | null): string | null {
-  const control = [...tracks.values()].filter(({ id }) => id.endsWith('/raft/control'));
+  const control = [...tracks.values()].filter(isControl);
   const shown = control.find(({ id }) => id === before);
   const best = control.toSorted((a, b) => interest(b) - interest(a))[0];
   if (shown === undefined || best === undefined) return (best ?? [...tracks.values()][0])?.id ?? null;
@@ -32,10 +33,7 @@ function mostInteresting(tracks: ReadonlyMap<string, Track>, before: string | nu
 
 export function Inspector(props: { source: Source }) {
   const tracks = () => props.source.tracks();
-  /** The instant that is shown; null for the present. */
-  const [instant, setInstant] = createSignal<number | null>(
-    props.source.isLive ? null : (props.source.failures?.[0]?.at ?? props.source.span()[0]),
-  );
+  const [instant, setInstant] = createInstant(props.source);
   const first = createMemo((before: string | null) => mostInteresting(tracks(), before), null);
   const chosen = () => query('machine') ?? first();
   const track = createMemo(() => tracks().get(chosen() ?? ''));
@@ -51,9 +49,16 @@ export function Inspector(props: { source: Source }) {
   });
   /** The rows of the timeline: the members of the control group, and the chosen machine. They do not depend on the instant. */
   const rows = createMemo(() => {
-    const members = [...tracks().values()].filter(({ id }) => id.endsWith('/raft/control')).sort(byId);
+    const members = [...tracks().values()].filter(isControl).sort(byId);
     return [...new Set([...members.map(({ id }) => id), chosen() ?? ''])].flatMap((id) => tracks().get(id) ?? []);
   });
+  const isKnown = () => props.source.answer().state === 'fresh';
+  function absence(): string {
+    if (props.source.answer().state === 'loading') return 'Loading…';
+    if (!isKnown() || (props.source.isLive && props.source.problem() !== null))
+      return `${chosen() ?? 'The state'} is unknown`;
+    return chosen() === null ? 'No machine yet' : `${chosen()} is not running`;
+  }
   useKeys({ Escape: () => props.source.isLive && setInstant(null) });
   return (
     <>
@@ -72,9 +77,10 @@ export function Inspector(props: { source: Source }) {
           </button>
         )}
       </For>
-      <div class="inspector">
+      <div class="inspector" data-answer={props.source.answer().state}>
         <MachineTree
           entries={entries()}
+          isKnown={isKnown()}
           chosen={chosen()}
           search={query('q') ?? ''}
           onSearch={(q) => setQuery({ q }, 'replace')}
@@ -84,8 +90,11 @@ export function Inspector(props: { source: Source }) {
           when={track()}
           fallback={
             <section class="card empty">
-              <h2>{chosen() === null ? 'No machine yet' : `${chosen()} is not running`}</h2>
-              <p class="muted">Choose another one from the list.</p>
+              <h2>{absence()}</h2>
+              <Successor source={props.source} id={chosen() ?? ''} instant={instant()} />
+              <Show when={entries().length > 0}>
+                <p class="muted">Choose another one from the list.</p>
+              </Show>
             </section>
           }
         >
@@ -134,7 +143,7 @@ function Machine(props: {
       <Show when={props.source.isLive}>{props.children}</Show>
       <div class="machine-details">
         <RecentTransitions source={props.source} track={props.track} instant={props.instant} onPick={props.onPick} />
-        <Show when={props.source.isLive && props.instant === null && props.track.state !== UNKNOWN}>
+        <Show when={props.source.isLive && props.instant === null && !['', UNKNOWN].includes(props.track.state)}>
           <Context source={props.source} id={props.track.id} />
         </Show>
       </div>
@@ -143,6 +152,6 @@ function Machine(props: {
 }
 
 export function LiveInspector() {
-  const source = createLiveSource();
+  const source = createLiveSource(() => query('machine'));
   return <Inspector source={source} />;
 }

@@ -1,10 +1,12 @@
 // Draws the timeline: a bar for each machine, faults as bands, and the messages between the processes.
 //
-// All shapes have fixed positions, in milliseconds. Only the part that is in view changes, so time can pass without drawing anything again.
+// Bars and bands have fixed positions, in milliseconds. Only the part that is in view changes, so time can pass without drawing anything again.
 import { createMemo, For, Show } from 'solid-js';
 import { shortDuration, timeOfDay } from '../../parts/format.ts';
 import { clockText } from './details.tsx';
-import { type Fault, isVote, type Message, type Source } from './source.ts';
+import { faultName, faultText, otherFaultRows } from './faults.ts';
+import { Messages } from './messages.tsx';
+import type { Fault, Source } from './source.ts';
 import { timelineTicks } from './ticks.ts';
 import { withoutProcess, processOf, toneOf, type Track, UNKNOWN } from './track.ts';
 
@@ -13,15 +15,13 @@ export type Range = readonly [from: number, to: number];
 const ROW = 44;
 const BAR = 16;
 const TOP = 16;
-/** A lost message is a stub at its receiver. A longer line would seem to concern the lanes that it passes. */
-const STUB = 9;
 const SHADES = 3;
-/** The approximate number of messages that are drawn of each kind and direction. */
-const MESSAGES_ACROSS = 90;
 /** A label is drawn if its bar takes up at least this fraction of the width. */
 const LABEL_MIN_SHARE = 0.07;
 /** The pointer can grab the line of the picked instant within this many pixels. */
 const GRIP = 9;
+
+const yOf = (row: number): number => TOP + row * ROW;
 
 /** A part of a bar: a time in which the machine stayed in one state. */
 interface Piece {
@@ -45,28 +45,6 @@ function piecesOf({ state, transitions }: Track): Piece[] {
   }));
 }
 
-const toneOfMessage = (message: Message): string =>
-  isVote(message)
-    ? message.type.endsWith('Reply')
-      ? 'reply'
-      : 'vote'
-    : message.type === 'append'
-      ? 'append'
-      : 'plain';
-
-/** Keeps all votes and lost messages. Of the others, it keeps one of each type and direction per `every` milliseconds. */
-function thinned(messages: readonly Message[], every: number): Message[] {
-  const last = new Map<string, number>();
-  return messages.filter((message) => {
-    if (isVote(message) || message.arrivedAt === null) return true;
-    const key = `${message.from} ${message.to} ${message.type}`;
-    const part = Math.floor(message.sentAt / every);
-    const isFirst = last.get(key) !== part;
-    last.set(key, part);
-    return isFirst;
-  });
-}
-
 function labelsOf(track: Track, row: number, faults: readonly Fault[]) {
   const ofStates = piecesOf(track).flatMap(({ state, from, to }) => {
     const unknown = from === null || state !== UNKNOWN ? state : `unknown since\u00a0${timeOfDay(from)}`;
@@ -75,10 +53,7 @@ function labelsOf(track: Track, row: number, faults: readonly Fault[]) {
     return hasName ? [{ row, text: tone === 'lead' ? 'leader' : unknown, tone, from, to }] : [];
   });
   const own = faults.filter(({ on }) => on.includes(processOf(track.id)));
-  return [
-    ...ofStates,
-    ...own.map(({ kind, from, to }) => ({ row, text: FAULTS[kind] ?? kind, tone: 'fault', from, to })),
-  ];
+  return [...ofStates, ...own.map((fault) => ({ ...fault, row, text: faultName(fault), tone: 'fault' }))];
 }
 
 export function Lanes(props: {
@@ -96,29 +71,12 @@ export function Lanes(props: {
   const base = props.source.span()[0];
   const length = () => props.range[1] - props.range[0];
   const share = (at: number) => (at - props.range[0]) / length();
-  const rowOf = createMemo(() => new Map(props.tracks.map(({ id }, at) => [processOf(id), at] as const).reverse()));
-  const yOf = (row: number) => TOP + row * ROW;
-  const height = () => TOP + props.tracks.length * ROW + (props.source.noMajority?.length ? BAR : 0);
+  const bars = createMemo(
+    () => new Map(props.tracks.map(({ id }, row) => [processOf(id), [yOf(row), yOf(row) + BAR]] as const).reverse()),
+  );
+  const otherFaults = createMemo(() => otherFaultRows(props.source.faults(), (process) => bars().has(process)));
+  const height = () => yOf(props.tracks.length + otherFaults().length) + (props.source.noMajority?.length ? BAR : 0);
   const newest = () => props.source.span()[1];
-
-  /** The period, in milliseconds, from which one message is drawn. It changes only with the zoom, so the same messages stay as time passes. */
-  const every = createMemo(() => 2 ** Math.ceil(Math.log2(length() / MESSAGES_ACROSS)));
-  const messages = createMemo(() => {
-    const rows = rowOf();
-    const all = props.source.messages().filter(({ from, to }) => rows.has(from) && rows.has(to));
-    return every() < 4 ? all : thinned(all, every());
-  });
-  const inView = createMemo(() => {
-    const [from, to] = props.range;
-    return messages().filter(({ sentAt, arrivedAt }) => sentAt <= to && (arrivedAt ?? sentAt) >= from);
-  });
-  const lineOf = ({ from, to, sentAt, arrivedAt }: Message): string => {
-    const [fromRow, toRow] = [rowOf().get(from) ?? 0, rowOf().get(to) ?? 0];
-    const isDown = toRow > fromRow;
-    const end = yOf(toRow) + (isDown ? 0 : BAR);
-    if (arrivedAt === null) return `M${sentAt - base} ${end}v${isDown ? -STUB : STUB}`;
-    return `M${sentAt - base} ${yOf(fromRow) + (isDown ? BAR : 0)}L${arrivedAt - base} ${end}`;
-  };
 
   let plot!: HTMLDivElement;
   const timeUnder = (event: MouseEvent): number => {
@@ -148,7 +106,12 @@ export function Lanes(props: {
     grabbed = null;
   }
 
-  const labels = createMemo(() => props.tracks.flatMap((track, row) => labelsOf(track, row, props.source.faults())));
+  const labels = createMemo(() => [
+    ...props.tracks.flatMap((track, row) => labelsOf(track, row, props.source.faults())),
+    ...otherFaults().flatMap((faults, at) =>
+      faults.map((fault) => ({ ...fault, row: props.tracks.length + at, text: faultText(fault), tone: 'fault' })),
+    ),
+  ]);
   const placed = () =>
     labels().flatMap(({ row, text, tone, from, to }) => {
       const start = Math.max(0, share(from ?? 0));
@@ -174,6 +137,9 @@ export function Lanes(props: {
             </button>
           )}
         </For>
+        <Show when={otherFaults().length > 0}>
+          <span class="muted">other faults</span>
+        </Show>
       </div>
       <div
         class="lanes"
@@ -189,19 +155,8 @@ export function Lanes(props: {
         onPointerMove={drag}
         onPointerUp={release}
       >
+        <Messages messages={props.source.messages()} range={props.range} bars={bars()} />
         <svg viewBox={`${props.range[0] - base} 0 ${length()} ${height()}`} preserveAspectRatio="none">
-          <For each={inView()}>
-            {(message) => (
-              <path
-                d={lineOf(message)}
-                class="message"
-                data-tone={toneOfMessage(message)}
-                data-lost={message.arrivedAt === null}
-              >
-                <title>{textOf(message)}</title>
-              </path>
-            )}
-          </For>
           <For each={props.tracks}>
             {(track, row) => (
               <For each={piecesOf(track)}>
@@ -227,7 +182,18 @@ export function Lanes(props: {
             )}
           </For>
           <For each={props.source.faults()}>
-            {(fault) => <Band fault={fault} tracks={props.tracks} base={base} end={newest()} yOf={yOf} />}
+            {(fault) => (
+              <For each={props.tracks.flatMap(({ id }, row) => (fault.on.includes(processOf(id)) ? [row] : []))}>
+                {(row) => <Band fault={fault} row={row} base={base} end={newest()} />}
+              </For>
+            )}
+          </For>
+          <For each={otherFaults()}>
+            {(faults, at) => (
+              <For each={faults}>
+                {(fault) => <Band fault={fault} row={props.tracks.length + at()} base={base} end={newest()} />}
+              </For>
+            )}
           </For>
         </svg>
         <For each={placed()}>
@@ -285,44 +251,13 @@ function Marks(props: { source: Source; instant: number | null; share: (at: numb
   );
 }
 
-/** Display names of faults. */
-const FAULTS: Readonly<Record<string, string>> = {
-  crash: 'crashed',
-  crashing: 'crashed',
-  backingOff: 'crashed',
-  pause: 'frozen',
-  cut: 'cut off',
-  isolate: 'cut off',
-  slow: 'slow disk',
-};
-
-function Band(props: {
-  fault: Fault;
-  tracks: readonly Track[];
-  base: number;
-  end: number;
-  yOf: (row: number) => number;
-}) {
-  const rows = () => props.tracks.flatMap(({ id }, row) => (props.fault.on.includes(processOf(id)) ? [row] : []));
+function Band(props: { fault: Fault; row: number; base: number; end: number }) {
+  const x = () => props.fault.from - props.base;
+  const length = () => Math.max(0, (props.fault.to ?? props.end) - props.fault.from);
+  // Unlike a rectangle, a path is drawn also for a fault that takes no time.
   return (
-    <For each={rows()}>
-      {(row) => (
-        <rect
-          class="fault"
-          data-kind={props.fault.kind}
-          x={props.fault.from - props.base}
-          y={props.yOf(row) - 4}
-          width={Math.max(0, (props.fault.to ?? props.end) - props.fault.from)}
-          height={BAR + 8}
-        >
-          <title>{`${props.fault.kind} on ${props.fault.on.join(', ')}`}</title>
-        </rect>
-      )}
-    </For>
+    <path class="fault" data-kind={props.fault.kind} d={`M${x()} ${yOf(props.row) - 4}h${length()}v${BAR + 8}H${x()}z`}>
+      <title>{faultText(props.fault)}</title>
+    </path>
   );
-}
-
-function textOf({ from, to, type, term, sentAt, arrivedAt }: Message): string {
-  const about = term > 0 ? `, term ${term}` : '';
-  return `${from} → ${to}: ${type}${about}${arrivedAt === null ? ', not seen to arrive' : `, ${shortDuration(arrivedAt - sentAt)}`}`;
 }

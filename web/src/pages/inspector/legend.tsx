@@ -1,5 +1,8 @@
-// The lines below the timeline: who leads now or at the picked instant, and what the colours mean.
+// The lines below the timeline: who leads now or at the picked instant, how it was elected, and what the colours mean.
+import { For, Show } from 'solid-js';
 import { clockText } from './details.tsx';
+import { type Election, roundText } from './election.ts';
+import { faultsAt, faultText } from './faults.ts';
 import type { Source } from './source.ts';
 import { leadershipAt, type Track } from './track.ts';
 
@@ -16,20 +19,56 @@ const SHAPES = {
     none: 'not running',
   },
   fault: { crash: 'fault', pause: 'frozen' },
-  message: { vote: 'vote request', reply: 'vote', append: 'entries', plain: 'other message', lost: 'did not arrive' },
+  message: {
+    vote: 'vote request',
+    reply: 'vote',
+    refusal: 'refusal',
+    pre: 'the same for a pre-vote',
+    append: 'entries',
+    plain: 'other message',
+    lost: 'did not arrive',
+  },
 };
 
-export function Legend(props: { source: Source; tracks: readonly Track[]; instant: number | null }) {
+/** @param props.election the one that is going on at the instant, or the last before it. */
+export function Legend(props: {
+  source: Source;
+  tracks: readonly Track[];
+  instant: number | null;
+  election: Election | undefined;
+}) {
   const time = (at: number): string => clockText(props.source, at);
   function textAt(at: number | null): string {
     if (at === null) return `Now: ${leadershipAt(props.tracks, Infinity)}.`;
-    const gap = props.source.noMajority?.find(({ from, to }) => from <= at && at <= to);
-    const gone = gap ? ` The majority was gone from ${time(gap.from)} to ${time(gap.to)}.` : '';
-    return `At ${time(at)}: ${leadershipAt(props.tracks, at)}.${gone}`;
+    const gone = (props.source.noMajority ?? [])
+      .filter(({ from, to }) => from <= at && at <= to)
+      .map(({ from, to }) => ` The majority was gone from ${time(from)} to ${time(to)}.`);
+    return `At ${time(at)}: ${leadershipAt(props.tracks, at)}.${gone.join('')}`;
   }
+  const faults = () => faultsAt(props.source.faults(), props.instant ?? props.source.span()[1]).map(faultText);
   return (
     <footer>
-      <p class="leadership">{textAt(props.instant)}</p>
+      <p>
+        <span class="leadership">{textAt(props.instant)}</span>
+        <Show when={faults().length > 0}>
+          <span class="faults-now">Faults: {[...new Set(faults())].join('; ')}.</span>
+        </Show>
+      </p>
+      <Show when={props.election}>
+        {(election) => (
+          <ol class="election" aria-label="The election">
+            <For each={election().rounds} fallback={<li class="muted">No request for votes is recorded.</li>}>
+              {(round) => <li classList={{ muted: round.isPreVote }}>{roundText(round)}</li>}
+            </For>
+            <li>
+              <b>
+                {election().winner} won {election().term ? `term ${election().term}` : 'the election'}
+              </b>{' '}
+              at {time(election().at)}.
+            </li>
+          </ol>
+        )}
+      </Show>
       <ul class="muted small" aria-label="Legend">
         {Object.entries(SHAPES).flatMap(([shape, tones]) =>
           Object.entries(tones).map(([tone, meaning]) => (
@@ -37,8 +76,9 @@ export function Legend(props: { source: Source; tracks: readonly Track[]; instan
               <svg width="16" height="10" aria-hidden="true">
                 <path
                   class={shape}
-                  data-tone={tone}
+                  data-tone={tone === 'pre' ? 'vote' : tone}
                   data-kind={tone}
+                  data-pre={tone === 'pre'}
                   data-lost={tone === 'lost'}
                   d={shape === 'message' ? 'M0 5h16' : 'M0 0h16v10H0z'}
                 />

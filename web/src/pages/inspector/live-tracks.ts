@@ -27,6 +27,15 @@ export function faultsOf({ last, transitions }: Past): Fault[] {
   );
 }
 
+/** The faults of the map that change the state of no process. Each lasts until the next act on its target. */
+export function stagedFaults(injected: NonNullable<Json<'BreakableBrokers'>['injected']>): Fault[] {
+  return injected.flatMap(({ atMs: from, id, fault: kind }, index) => {
+    if (!['isolate', 'memory', 'flood', 'empty'].includes(kind)) return [];
+    const end = injected.slice(index + 1).find((next) => next.id === id);
+    return [{ kind, on: [id], from, to: kind === 'empty' ? from : (end?.atMs ?? null) }];
+  });
+}
+
 /** Names the processes that do not answer. A dead broker takes its agents' statecharts with it, so agents are named only by themselves. */
 export function silenceText(pasts: readonly Past[]): string {
   const silent = pasts.filter(isSilent).map(({ last }) => last);
@@ -34,6 +43,14 @@ export function silenceText(pasts: readonly Past[]): string {
   const names = processes.length > 0 ? processes : silent.map(({ id }) => id);
   if (names.length > 1) return `${shortList(names.sort(), 3)} do not answer, so their states are unknown.`;
   return `${names[0] ?? 'A process'} does not answer, so its states are unknown.`;
+}
+
+/** The past of a statechart that had ended before the page was opened. */
+export function endedPast(detail: Json<'MachineDetail'>, endedAt: number, seenAt: number): Past {
+  const { id, kind, machine, state, transitions } = detail;
+  const end = { at: endedAt, event: 'ended', from: state, to: '' };
+  const all = [...transitions.filter(({ to }) => to !== ''), end];
+  return { last: { id, kind, machine, state: '', since: endedAt }, seenAt, transitions: all, gaps: [] };
 }
 
 export function takeAnswers(

@@ -1,11 +1,27 @@
 // The chart of one machine, below its name and its state: now, or at an instant.
 import { createMemo, type JSX, Show } from 'solid-js';
 import './inspector.css';
+import { setQuery } from '../../frame/address.ts';
 import { duration, timeOfDay } from '../../parts/format.ts';
 import { MachineChart } from './machine-chart.tsx';
 import { createPaced, type Shown } from './paced.ts';
 import type { Source } from './source.ts';
+import { isOwnSubscription } from './own-subscription.ts';
+import { successorOf } from './successor.ts';
 import { lastTransition, REPLACED, stateAt, toneOf, type Track, UNKNOWN } from './track.ts';
+
+/** A button that leads to the statechart that has taken over, if there is one. */
+export function Successor(props: { source: Source; id: string; instant: number | null }) {
+  return (
+    <Show when={successorOf(props.id, props.source.tracks(), props.instant ?? Infinity)}>
+      {(next) => (
+        <button type="button" class="successor" onClick={() => setQuery({ machine: next().id })}>
+          Continues as {next().id}
+        </button>
+      )}
+    </Show>
+  );
+}
 
 /** @param props.children are added to the header. */
 export function MachineCard(props: { source: Source; track: Track; instant?: number | null; children?: JSX.Element }) {
@@ -23,12 +39,16 @@ export function MachineCard(props: { source: Source; track: Track; instant?: num
     <section class="card machine-card" data-known={isKnown()}>
       <header>
         <h2>{props.track.id}</h2>
+        <Show when={isOwnSubscription(props.track.id)}>
+          <span class="pill">this page</span>
+        </Show>
         <span class="pill" data-tone={toneOf(shown().state)}>
           {shown().state.replaceAll(',', ' · ') || 'not running'}
         </span>
         <Show when={shown().state !== '' && shown().last}>
           {(last) => <span class="muted small">{timeText(last().at, last().from)}</span>}
         </Show>
+        <Successor source={props.source} id={props.track.id} instant={props.instant ?? null} />
         {props.children}
       </header>
       <MachineChart

@@ -1,22 +1,30 @@
 // The chart of a machine, with its active state and the last transition highlighted.
-import { createEffect, createMemo, createResource, Show } from 'solid-js';
+import { createEffect, createMemo, Show } from 'solid-js';
+import { freshValue } from '../../answers/answer.ts';
+import { AnswerNote } from '../../answers/answered.tsx';
+import { createAnswer } from '../../answers/read.ts';
 import type { Shown } from './paced.ts';
 import type { Source } from './source.ts';
 import { arrowsTaken, withOuter } from './arrows-taken.ts';
+
+/** The first request for a chart waits for its layout. */
+const DRAWING_MS = 30_000;
 
 function mark(root: Element, selector: string, name: string, isMarked: (element: SVGElement) => boolean): void {
   for (const element of root.querySelectorAll<SVGElement>(selector)) element.toggleAttribute(name, isMarked(element));
 }
 
 export function MachineChart(props: { source: Source; machine: string; shown: Shown | null }) {
-  const [chart] = createResource(
-    () => props.machine,
-    (name) => props.source.chart(name),
-  );
+  const chart = createAnswer({
+    name: 'chart',
+    input: () => props.machine,
+    ask: (name) => props.source.chart(name),
+    patienceMs: DRAWING_MS,
+  });
   let place!: HTMLDivElement;
 
   createEffect(() => {
-    const drawn = chart.error === undefined ? chart() : undefined;
+    const drawn = freshValue(chart());
     if (drawn === undefined) return;
     if (place.dataset['chart'] !== drawn.machine) {
       place.innerHTML = drawn.svg;
@@ -26,7 +34,7 @@ export function MachineChart(props: { source: Source; machine: string; shown: Sh
     const active = props.shown?.state.split(',') ?? [];
     const outer = new Set(active.flatMap(withOuter));
     const last = props.shown?.last;
-    const way = last ? arrowsTaken(drawn, last.from, last.to) : [];
+    const way = last ? arrowsTaken(drawn, last.from, last.to, last.event) : [];
     const stateOf = (element: SVGElement) => element.dataset['state'] ?? '';
     mark(place, '[data-state]', 'data-active', (element) => active.includes(stateOf(element)));
     mark(place, '[data-state]', 'data-within', (element) => stateOf(element) !== '' && outer.has(stateOf(element)));
@@ -36,7 +44,7 @@ export function MachineChart(props: { source: Source; machine: string; shown: Sh
   });
 
   // Only a change scrolls, so that the user can look around. The chart must be visible by then.
-  const view = createMemo(() => (chart.loading ? '' : `${props.machine} ${props.shown?.state}`));
+  const view = createMemo(() => (chart().state !== 'fresh' ? '' : `${props.machine} ${props.shown?.state}`));
   createEffect(() => view() !== '' && requestAnimationFrame(showActive));
 
   /** Scrolls to the active state, because on a narrow screen the chart is wider than its frame. */
@@ -51,15 +59,11 @@ export function MachineChart(props: { source: Source; machine: string; shown: Sh
 
   return (
     <div class="machine-chart" tabindex="0">
-      <Show when={chart.error}>
-        <p class="notice" role="alert">
-          The chart could not be drawn: {String(chart.error?.message ?? chart.error)}
-        </p>
-      </Show>
-      <Show when={chart.loading}>
+      <AnswerNote answer={chart()} what="the chart" />
+      <Show when={chart().state === 'loading'}>
         <p class="muted drawing">Drawing the chart of {props.machine} …</p>
       </Show>
-      <div ref={place} hidden={chart.loading} />
+      <div ref={place} hidden={chart().state !== 'fresh'} />
     </div>
   );
 }

@@ -1,6 +1,7 @@
 // The list of all machines, by process and kind. Many machines of one kind are shown as a heat map.
 import { createMemo, createSignal, For, Show } from 'solid-js';
 import { groupBy } from '../../../../src/core/base/collections.ts';
+import { isOwnSubscription } from './own-subscription.ts';
 import { withoutProcess, processOf, toneOf } from './track.ts';
 
 export interface Entry {
@@ -18,6 +19,8 @@ const shortState = (state: string): string =>
 
 export function MachineTree(props: {
   entries: readonly Entry[];
+  /** False while the entries are not known. */
+  isKnown: boolean;
   chosen: string | null;
   search: string;
   onSearch: (text: string) => void;
@@ -61,7 +64,10 @@ export function MachineTree(props: {
         </For>
       </p>
       <div class="processes">
-        <For each={processes().map(([process]) => process)} fallback={<p class="muted nothing">No machine matches.</p>}>
+        <For
+          each={processes().map(([process]) => process)}
+          fallback={props.isKnown && <p class="muted nothing">No machine matches.</p>}
+        >
           {(process) => {
             const own = createMemo(() => processes().find(([name]) => name === process)?.[1] ?? []);
             const kinds = createMemo(() => [...groupBy(own(), ({ kind }) => kind)]);
@@ -99,8 +105,11 @@ export function MachineTree(props: {
   );
 }
 
-/** `shard-12` is one of many; `control` is not. */
-const isNumbered = ({ id }: Entry): boolean => /\d/.test(withoutProcess(id));
+/** `shard-12` is one of many; `control` and the page's own subscription are not. */
+const isNumbered = ({ id }: Entry): boolean => /\d/.test(withoutProcess(id)) && !isOwnSubscription(id);
+
+const nameOf = (id: string): string =>
+  isOwnSubscription(id) ? 'this page’s subscription' : withoutProcess(id).replace(/vedette\/(.*)/, '$1 (broker)');
 
 function Kind(props: { entries: readonly Entry[]; chosen: string | null; onChoose: (id: string) => void }) {
   const ids = createMemo(() => props.entries.map(({ id }) => id), [], { equals: (a, b) => String(a) === String(b) });
@@ -125,7 +134,7 @@ function Kind(props: { entries: readonly Entry[]; chosen: string | null; onChoos
               aria-current={props.chosen === id}
               onClick={() => props.onChoose(id)}
             >
-              <span>{withoutProcess(id).replace(/vedette\/(.*)/, '$1 (broker)')}</span>
+              <span>{nameOf(id)}</span>
               <span class="pill" data-tone={toneOf(stateOf(id))}>
                 {shortState(stateOf(id))}
               </span>

@@ -1,4 +1,5 @@
 // A recording, from `GET /api/v1/recording` or from the lab.
+import { fresh } from '../../answers/answer.ts';
 import { victoriesIn, withReplacements } from './replaced.ts';
 import type { Chart, Source } from './source.ts';
 import type { Track, Transition } from './track.ts';
@@ -33,6 +34,7 @@ export function createRecordingSource(recording: Recording, chart: (name: string
     faults: () => faults,
     messages: () => messages,
     tracks: () => tracks,
+    answer: () => fresh(null),
     problem: () => (messagesLeftOut === 0 ? null : `The last ${messagesLeftOut} messages are not in the recording.`),
     chart,
     context: async () => null,

@@ -1,4 +1,5 @@
 // The source of the inspector's data: the live cluster (live-source.ts), a recording (recording-source.ts), or the lab.
+import type { Answer } from '../../answers/answer.ts';
 import type { Track } from './track.ts';
 import type { Json } from '../../parts/api.ts';
 
@@ -31,6 +32,8 @@ export interface Source extends Pick<Json<'Recording'>, 'failures' | 'noMajority
   /** In the order in which they were sent. */
   readonly messages: () => readonly Message[];
   readonly tracks: () => ReadonlyMap<string, Track>;
+  /** Tells whether the list of machines has arrived, and is current. */
+  readonly answer: () => Answer<unknown>;
   /** A message to show if there is a problem with the data. */
   readonly problem: () => string | null;
   chart(name: string): Promise<Chart>;

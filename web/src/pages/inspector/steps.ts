@@ -1,19 +1,18 @@
 // The moments to which the timeline can step.
-import { isElection } from '../../parts/elections.ts';
+import { victoriesOf } from './election.ts';
 import type { Source } from './source.ts';
-import { type Track, UNKNOWN } from './track.ts';
+import type { Track } from './track.ts';
 
 export type Stop = 'transition' | 'fault' | 'leader';
 
 /** @param tracks the machines whose transitions count. */
 export function momentsOf(what: Stop, source: Pick<Source, 'faults'>, tracks: readonly Track[]): number[] {
-  const all = tracks.flatMap(({ transitions }) => transitions);
-  // A leader that answers again was not elected again.
-  const elections = all.filter((one) => isElection(one) && (one.from !== UNKNOWN || one.event === ''));
   const moments =
     what === 'fault'
       ? source.faults().map(({ from }) => from)
-      : (what === 'leader' ? elections : all).map(({ at }) => at);
+      : (what === 'leader' ? victoriesOf(tracks) : tracks.flatMap(({ transitions }) => transitions)).map(
+          ({ at }) => at,
+        );
   return [...new Set(moments)].sort((a, b) => a - b);
 }
 

@@ -3,6 +3,7 @@
 import { createEffect, createMemo, createSignal, For, on, onCleanup, Show } from 'solid-js';
 import { useKeys } from '../../frame/keyboard.ts';
 import { shortDuration } from '../../parts/format.ts';
+import { type Election, electionsOf } from './election.ts';
 import { Lanes, type Range } from './lanes.tsx';
 import { Legend } from './legend.tsx';
 import type { Source } from './source.ts';
@@ -12,6 +13,37 @@ import type { Track } from './track.ts';
 const NARROWEST_MS = 2;
 /** The speeds of playback. The slow ones let users follow an election. */
 const SPEEDS = [0.01, 0.1, 1, 10] as const;
+
+/** The view of an election has room on both sides of its messages. */
+function rangeAround({ range: [from, to] }: Election): Range {
+  const margin = Math.max(NARROWEST_MS / 2, (to - from) / 5);
+  return [from - margin, to + margin];
+}
+
+/** @param props.moments those that the buttons lead to, if there are any. */
+function StepButtons(props: {
+  labels: readonly [back: string, forward: string];
+  moments: readonly [back: number | undefined, forward: number | undefined];
+  onStep: (isForward: boolean) => void;
+}) {
+  return (
+    <span class="steps">
+      <For each={props.labels}>
+        {(label, at) => (
+          <button type="button" disabled={props.moments[at()] === undefined} onClick={() => props.onStep(at() === 1)}>
+            {label}
+          </button>
+        )}
+      </For>
+    </span>
+  );
+}
+
+const STOPS: readonly (readonly [Stop, back: string, forward: string])[] = [
+  ['transition', '◂ Step', 'Step ▸'],
+  ['fault', 'Previous fault', 'Next fault'],
+  ['leader', 'Previous leader', 'Next leader'],
+];
 
 export function Timeline(props: {
   source: Source;
@@ -54,18 +86,29 @@ export function Timeline(props: {
     else setChosenRange([at - share * newLength, at + (1 - share) * newLength]);
   }
 
-  /** Nothing comes after the present, so the first step from there leads back. */
-  const isNow = () => props.source.isLive && props.instant === null;
-  function step(what: Stop, forward = true): void {
-    setPlaying(false);
+  const elections = createMemo(() => electionsOf(props.tracks, props.source.messages()));
+  const election = () => elections().findLast((one) => rangeAround(one)[0] <= (props.instant ?? Infinity));
+  /** Zooms to an election when its instant is picked. In a live cluster, its votes may arrive later. */
+  const elected = createMemo(() => elections().find(({ at }) => at === props.instant), undefined, {
+    equals: (a, b) => String(a?.range) === String(b?.range),
+  });
+  createEffect(on(elected, (one) => one && setChosenRange(rangeAround(one))));
+
+  function around(what: Stop): readonly [back: number | undefined, forward: number | undefined] {
     const moments = momentsOf(what, props.source, props.tracks);
-    const next = forward && !isNow() ? nextMoment(moments, now()) : previousMoment(moments, props.instant ?? Infinity);
-    if (next !== undefined) props.onPick(next);
+    return [previousMoment(moments, props.instant ?? Infinity), nextMoment(moments, props.instant ?? Infinity)];
+  }
+  function step(what: Stop, isForward: boolean): void {
+    setPlaying(false);
+    const next = around(what)[Number(isForward)];
+    if (next === undefined) return;
+    props.onPick(next);
+    if (what === 'fault') resetZoom();
   }
   function resetZoom(): void {
     const { isLive, windowMs } = props.source;
-    const around = isLive && windowMs !== null && props.instant !== null ? props.instant : null;
-    setChosenRange(around === null || windowMs === null ? null : [around - windowMs / 2, around + windowMs / 2]);
+    const middle = isLive && windowMs !== null && props.instant !== null ? props.instant : null;
+    setChosenRange(middle === null || windowMs === null ? null : [middle - windowMs / 2, middle + windowMs / 2]);
   }
 
   let frame = 0;
@@ -90,7 +133,7 @@ export function Timeline(props: {
   onCleanup(() => cancelAnimationFrame(frame));
   useKeys({
     ArrowLeft: () => step('transition', false),
-    ArrowRight: () => step('transition'),
+    ArrowRight: () => step('transition', true),
     ...(props.source.isLive ? {} : { ' ': () => setPlaying((playing) => !playing) }),
   });
 
@@ -114,25 +157,18 @@ export function Timeline(props: {
               </For>
             </select>
           </Show>
-          <button type="button" onClick={() => step('transition', false)}>
-            ◂ Step
-          </button>
-          <button type="button" disabled={isNow()} onClick={() => step('transition')}>
-            Step ▸
-          </button>
-          <button type="button" onClick={() => step('fault')}>
-            {isNow() ? 'Last' : 'Next'} fault
-          </button>
-          <button type="button" onClick={() => step('leader')}>
-            {isNow() ? 'Last' : 'Next'} leader
-          </button>
+          <For each={STOPS}>
+            {([what, ...labels]) => (
+              <StepButtons labels={labels} moments={around(what)} onStep={(isForward) => step(what, isForward)} />
+            )}
+          </For>
           <button type="button" disabled={chosenRange() === null} onClick={resetZoom}>
             Reset zoom
           </button>
         </div>
       </header>
       <Lanes {...props} range={range()} onRange={setChosenRange} onZoom={zoom} />
-      <Legend source={props.source} tracks={props.tracks} instant={props.instant} />
+      <Legend source={props.source} tracks={props.tracks} instant={props.instant} election={election()} />
     </section>
   );
 }

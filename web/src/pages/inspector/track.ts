@@ -23,9 +23,11 @@ export function stateAt({ state, since, transitions }: Track, instant: number): 
 export const lastTransition = ({ transitions }: Track, instant: number): Transition | null =>
   transitions.findLast(({ at }) => at <= instant) ?? null;
 
+export const isControl = ({ id }: Track): boolean => id.endsWith('/raft/control');
+
 /** Names the term and the leader of the control group. A leader that is cut off may not know of a later one, so the highest term counts. */
 export function leadershipAt(tracks: readonly Track[], instant: number): string {
-  const members = tracks.filter(({ id }) => id.endsWith('/raft/control'));
+  const members = tracks.filter(isControl);
   const termOf = (track: Track): number =>
     track.transitions.findLast(({ at, term }) => at <= instant && term)?.term ??
     (track.since <= instant ? (track.term ?? 0) : 0);
@@ -52,7 +54,7 @@ const TONES: readonly (readonly [tone: Tone, states: RegExp])[] = [
   ['ok', /^(online|up$|live|serving|ready|streaming|following|writing)/],
   [
     'warn',
-    /^(suspect|stale|lagging|changedWhileLagging|resuming|connecting|inLine|degraded|backingOff|resting|starting|opening|joining|storageUncertain)/,
+    /^(suspect|stale|unfed|lagging|changedWhileLagging|resuming|connecting|inLine|degraded|backingOff|resting|starting|opening|joining|storageUncertain)/,
   ],
   ['bad', /^(offline|down|failed|crash|frozen|failingOver|backoff)/],
 ];

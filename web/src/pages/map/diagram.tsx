@@ -84,27 +84,30 @@ function Node(props: { id: string; part: Part | undefined; picture?: JSX.Element
   );
 }
 
+function replayedMember(system: System, member: Member, replayed: StoryEvent): { member: Member; part: Part } {
+  const isBefore = ({ id, at }: { id: string; at: number }) => id === member.id && at <= replayed.at;
+  const { to: state = 'unknown', term = 0 } = system.changes().findLast(isBefore) ?? {};
+  const kind = system.faults.acts().findLast(isBefore)?.kind;
+  const faults = kind === 'crash' || kind === 'pause' || kind === 'cut' ? [kind] : [];
+  // A leader that was killed from outside has recorded nothing.
+  const isWell =
+    faults.every((fault) => fault === 'cut') &&
+    state !== 'unknown' &&
+    (roleOf(state) !== 'leader' || replayed.id === member.id) &&
+    !(replayed.isSilence && replayed.id === member.id);
+  return {
+    member: { ...member, role: roleOf(state), term, faults, isWell },
+    part: { name: member.id, ...rolePill(isWell ? state : 'unknown'), line: 'in the replay', figures: {} },
+  };
+}
+
 function Broker(props: { system: System; member: Member; at: number; replayed: StoryEvent | undefined }) {
   const { system } = props;
   /** The broker now, or at the time of the event that is replayed. */
-  const shown = (): { member: Member; part: Part | undefined } => {
-    const { member, replayed } = props;
-    if (replayed === undefined) return { member, part: system.parts().get(`broker/${member.id}`) };
-    const isBefore = ({ id, at }: { id: string; at: number }) => id === member.id && at <= replayed.at;
-    const state = system.changes().findLast(isBefore)?.to ?? 'unknown';
-    const kind = system.faults.acts().findLast(isBefore)?.kind;
-    const faults = kind === 'crash' || kind === 'pause' || kind === 'cut' ? [kind] : [];
-    // A leader that was killed from outside has recorded nothing.
-    const isWell =
-      faults.every((fault) => fault === 'cut') &&
-      state !== 'unknown' &&
-      (roleOf(state) !== 'leader' || replayed.id === member.id) &&
-      !(replayed.isSilence && replayed.id === member.id);
-    return {
-      member: { ...member, role: roleOf(state), faults, isWell },
-      part: { name: member.id, ...rolePill(isWell ? state : 'unknown'), line: 'in the replay', figures: {} },
-    };
-  };
+  const shown = (): { member: Member; part: Part | undefined } =>
+    props.replayed === undefined
+      ? { member: props.member, part: system.parts().get(`broker/${props.member.id}`) }
+      : replayedMember(system, props.member, props.replayed);
   const condition = () => conditionOf(shown().member);
   const role = () => (condition() === 'well' || condition() === 'frozen' ? shown().member.role : 'follower');
   const gaze = () => {
@@ -124,7 +127,7 @@ function Broker(props: { system: System; member: Member; at: number; replayed: S
         }
       >
         <Index each={shown().member.faults}>{(fault) => <em>{WORDS[fault()].state}</em>}</Index>
-        <Show when={system.members().length > IN_ONE_ROW && props.member.isWell}>
+        <Show when={system.members().length > IN_ONE_ROW && props.member.isWell && !props.replayed}>
           <br />
           takes {rateText(flows()?.taken ?? null)}
           <br />
@@ -149,7 +152,13 @@ export function Diagram(props: { system: System; replayed: StoryEvent | undefine
           .map(({ id }, at) => ({ name: `${key} by ${id}`, rate: system.flows()[at]?.[key], unit: 'row' }));
   const isRedisUnknown = () => system.parts().get('redis')?.tone === 'unknown';
   const copied = () => (isRedisUnknown() ? null : sum('copied'));
-  const leader = () => leaderOf(system.members());
+  function logText(): string {
+    const { replayed } = props;
+    const leader = leaderOf(
+      system.members().map((member) => (replayed ? replayedMember(system, member, replayed).member : member)),
+    );
+    return leader ? `${leader.term > 0 ? `term ${leader.term}, ` : ''}${leader.id} leads` : 'no known leader';
+  }
   const node = (id: string) => <Node id={id} part={system.parts().get(id)} />;
   return (
     <div class="map" classList={{ crowded: isMany(), replaying: props.replayed !== undefined }}>
@@ -162,7 +171,7 @@ export function Diagram(props: { system: System; replayed: StoryEvent | undefine
       </div>
       <Links flows={ofBrokers('stored')} />
       <p class="map-log">
-        <b>Raft logs</b> {leader() ? `term ${leader()?.term}, ${leader()?.id} leads` : 'no known leader'}
+        <b>Raft logs</b> {logText()}
       </p>
       <Links
         flows={[

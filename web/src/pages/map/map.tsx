@@ -1,9 +1,12 @@
 // The page "Map": the whole system, live. Under `vedette up`, an admin can also break it.
 import { createEffect, createMemo, createSignal, on, onCleanup, Show } from 'solid-js';
+import { AGENTS, REDIS } from '../../../../src/core/data/cluster/map-faults.ts';
+import { lastValue } from '../../answers/answer.ts';
+import { AnswerNote } from '../../answers/answered.tsx';
 import { Headline, Story } from '../../break-it/controls.tsx';
 import { narrate, type StoryEvent } from '../../break-it/story.ts';
 import { FollowBatch } from '../../follow/follow-batch.tsx';
-import { query } from '../../frame/address.ts';
+import { query, setQuery } from '../../frame/address.ts';
 import { shortDuration } from '../../parts/format.ts';
 import { Problem } from '../../parts/problem.tsx';
 import { type Host, hasAgent } from '../../store/host.ts';
@@ -42,11 +45,28 @@ function createReplay(system: System) {
       () => setSteps([]),
     ),
   );
+  createEffect(() => query('part') !== null && setSteps([]));
   return {
     event: () => steps()[0],
     isPossible: () => system.members().length > 1 && election().length > 0,
-    toggle: () => setSteps(steps().length > 0 ? [] : election()),
+    toggle(): void {
+      // The panel of a part shows the present, so it and the replay exclude each other.
+      setQuery({ part: null, machine: null }, 'replace');
+      setSteps(steps().length > 0 ? [] : election());
+    },
   };
+}
+
+/** Says what is wrong besides the brokers. */
+function otherTroubles({ faults, parts }: System): string[] {
+  const redis = parts().get('redis')?.state;
+  const troubles: readonly (readonly [boolean, string])[] = [
+    [faults.of(REDIS).length > 0, 'Redis is stopped, so its copy falls behind.'],
+    [redis === 'no answer', 'Redis does not answer, so its copy falls behind.'],
+    [redis === 'degraded', 'The copy in Redis is behind.'],
+  ];
+  const flood = faults.of(AGENTS).length > 0 ? ['The brokers are flooded with rows.'] : [];
+  return [troubles.find(([isSo]) => isSo)?.[1] ?? [], flood].flat();
 }
 
 export function SystemMap() {
@@ -55,21 +75,28 @@ export function SystemMap() {
   const chosen = () => system.parts().get(query('part') ?? '');
   /** The first host with an agent that is seen online. Without a majority it may not be listed, but the page keeps it. */
   const watched = createMemo(
-    (before: Host | undefined) => before ?? system.hosts().find((host) => hasAgent(host) && host.state === 'online'),
+    (before: Host | undefined) =>
+      before ?? lastValue(system.hosts())?.hosts.find((host) => hasAgent(host) && host.state === 'online'),
   );
   const rows = watchHost(() => watched()?.hostId);
   function sentence(): string {
     const event = replay.event();
     if (event !== undefined) return `Replay, ${timeOf(event)}: ${event.text}`;
-    if (system.isSilent()) return 'The dashboard does not answer, so nothing is known of the system.';
-    return system.parts().size === 0 ? 'Loading …' : narrate(system.members());
+    const map = system.map();
+    if (map.state === 'fresh') return [narrate(system.members()), ...otherTroubles(system)].join(' ');
+    return 'reason' in map && map.reason !== ''
+      ? 'The dashboard does not answer, so nothing is known of the system.'
+      : 'Loading …';
   }
   return (
     <>
       <div class="break-it map-page" classList={{ open: chosen() !== undefined }}>
         <section class="card stage">
           <Headline cluster={system} title="Map" text={sentence()} />
-          <Problem text={system.faults.problem()} />
+          <Problem text={system.faults.change.problem()} />
+          <Show when={system.isKnown()}>
+            <AnswerNote answer={system.faults.answer()} what="the faults" />
+          </Show>
           <Show when={system.parts().size > 0}>
             <Diagram system={system} replayed={replay.event()} />
           </Show>

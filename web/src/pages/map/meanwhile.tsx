@@ -17,6 +17,7 @@ import { newestMoment } from '../../store/newest-moment.ts';
 import { gauge, newest } from '../../store/points.ts';
 import { serverNow, subscribe } from '../../stream/connection.ts';
 import { useLeaderless } from '../host/leaderless.ts';
+import { endAfterInspector, OWN_NAME } from '../inspector/own-subscription.ts';
 
 const SECONDS = 90;
 const METRIC = 'system.cpu.utilization';
@@ -33,7 +34,7 @@ export function watchHost(chosen: Accessor<string | undefined>) {
     const watched = hostId();
     if (watched === undefined) return;
     const unsubscribe = subscribe(
-      { hosts: [watched], metrics: [METRIC], delivery: 'every', backfillMs: SECONDS * 1000 },
+      { hosts: [watched], metrics: [METRIC], delivery: 'every', backfillMs: SECONDS * 1000, name: OWN_NAME },
       {
         data(message) {
           for (const part of message.rows) rows.add(part);
@@ -41,7 +42,7 @@ export function watchHost(chosen: Accessor<string | undefined>) {
         },
       },
     );
-    onCleanup(unsubscribe);
+    onCleanup(() => endAfterInspector(unsubscribe));
   });
 
   const times = () => {
@@ -102,7 +103,7 @@ export function Meanwhile(props: { host: WatchedHost; hostId: string; shard: num
           Meanwhile, <a href={link(hostPath(props.hostId))}>{props.hostId}</a>
         </h2>
         <span class="muted small">
-          CPU <b>{percent(newest(table().columns.get(METRIC)?.values ?? []))}</b>
+          CPU <b>{host.waiting() > 0 ? '–' : percent(newest(table().columns.get(METRIC)?.values ?? []))}</b>
         </span>
         <ExploreLink spec={metricLines(metricOf(METRIC), [props.hostId], { fn: '' })} when={whenOf(view)} about="CPU" />
         <output data-tone={host.version() === 0 || host.waiting() + host.missing() > 0 ? 'warn' : 'ok'}>

@@ -1,7 +1,7 @@
 // The buttons of the faults that only a real cluster has: those of Redis, and a row below the map.
 import { Show } from 'solid-js';
 import { AGENTS, REDIS } from '../../../../src/core/data/cluster/map-faults.ts';
-import { hit, WORDS } from '../../break-it/controls.tsx';
+import { busy, hit, WORDS } from '../../break-it/controls.tsx';
 import { leaderOf } from '../../break-it/story.ts';
 import type { System } from './system.ts';
 
@@ -13,10 +13,21 @@ export function RedisButtons(props: { system: System }) {
   return (
     <Show when={offered().length > 0 && faults.stateOf(REDIS)}>
       <div class="do">
-        <button type="button" aria-label={`${label()} Redis`} onClick={() => act(isStopped() ? 'run' : 'stop', REDIS)}>
+        <button
+          type="button"
+          aria-label={`${label()} Redis`}
+          {...busy(props.system)}
+          onClick={() => act({ kind: isStopped() ? 'run' : 'stop', id: REDIS })}
+        >
           {label()}
         </button>
-        <button type="button" aria-label="Empty Redis" disabled={isDown()} onClick={() => act('empty', REDIS)}>
+        <button
+          type="button"
+          aria-label="Empty Redis"
+          disabled={isDown()}
+          {...busy(props.system)}
+          onClick={() => act({ kind: 'empty', id: REDIS })}
+        >
           Empty
         </button>
       </div>
@@ -32,15 +43,19 @@ export function MoreFaults(props: { system: System }) {
   return (
     <Show when={system.offered().length > 0}>
       <footer>
-        <button type="button" onClick={() => system.act(isFlooded() ? 'ebb' : 'flood', AGENTS)}>
+        <button
+          type="button"
+          {...busy(system)}
+          onClick={() => system.act({ kind: isFlooded() ? 'ebb' : 'flood', id: AGENTS })}
+        >
           {WORDS.flood[isFlooded() ? 'end' : 'begin']}
         </button>
         <Show when={system.members().length > 1}>
-          <button type="button" disabled={cannotHit()} onClick={() => hit(system, 'cut')}>
+          <button type="button" disabled={cannotHit()} {...busy(system)} onClick={() => hit(system, 'cut')}>
             Cut the leader off
           </button>
         </Show>
-        <button type="button" disabled={cannotHit()} onClick={() => hit(system, 'memory')}>
+        <button type="button" disabled={cannotHit()} {...busy(system)} onClick={() => hit(system, 'memory')}>
           Take the leader’s memory
         </button>
         <Show when={!faults.areAllowedInside()}>

@@ -1,12 +1,13 @@
 // The figures and the statecharts of the part that the user has clicked. Only this panel asks all processes for their charts.
 import { createEffect, createMemo, For, Index, on, Show } from 'solid-js';
+import { Answered } from '../../answers/answered.tsx';
+import { createRouteAnswer } from '../../answers/read.ts';
 import { link, query, setQuery } from '../../frame/address.ts';
-import { request } from '../../parts/api.ts';
 import { inOrder } from '../../parts/format.ts';
 import { ManualLink } from '../../parts/manual-link.tsx';
-import { createPolled } from '../../parts/polled.ts';
 import { createLiveSource } from '../inspector/live-source.ts';
 import { MachineCard } from '../inspector/machine-card.tsx';
+import { isOwnSubscription } from '../inspector/own-subscription.ts';
 import { processOf, type Track } from '../inspector/track.ts';
 import type { Part } from './parts.ts';
 
@@ -30,14 +31,15 @@ function chartsOf(part: string, tracks: readonly Track[]): string[] {
   const ids = (CHARTS[kind] ?? []).flatMap((pattern) =>
     own.flatMap(({ id }) => (pattern.test(id) ? id : [])).sort(inOrder),
   );
-  return [...new Set(ids)].slice(0, CHOICES_MAX);
+  return [...new Set([...ids.filter(isOwnSubscription), ...ids])].slice(0, CHOICES_MAX);
 }
 
 function Charts(props: { id: string }) {
   const source = createLiveSource();
   const ids = createMemo(() => chartsOf(props.id, [...source.tracks().values()]));
   const track = () => source.tracks().get(query('machine') ?? '') ?? source.tracks().get(ids()[0] ?? '');
-  const reason = () => source.problem() ?? (source.tracks().size === 0 ? 'Loading …' : 'It runs no statechart now.');
+  const reason = () =>
+    source.problem() ?? (source.answer().state !== 'fresh' ? 'Loading …' : 'It runs no statechart now.');
   return (
     <Show when={track()} fallback={<p class="muted">{reason()}</p>}>
       {(shown) => (
@@ -45,7 +47,13 @@ function Charts(props: { id: string }) {
           <MachineCard source={source} track={shown()} />
           <footer>
             <select aria-label="Statechart" onChange={(event) => setQuery({ machine: event.currentTarget.value })}>
-              <For each={ids()}>{(id) => <option selected={id === shown().id}>{id}</option>}</For>
+              <For each={ids()}>
+                {(id) => (
+                  <option value={id} selected={id === shown().id}>
+                    {isOwnSubscription(id) ? 'this page’s subscription' : id}
+                  </option>
+                )}
+              </For>
             </select>
             <a class="as-button" href={link(`/inspector?machine=${encodeURIComponent(shown().id)}`)}>
               Open in the inspector
@@ -59,12 +67,27 @@ function Charts(props: { id: string }) {
 
 /** The threads run only while somebody asks for a ranking, so the pool's panel does. */
 function Ranking() {
-  const { answer } = createPolled(
-    () => request('GET /api/v1/topk', { query: { metric: 'system.cpu.utilization', k: 3, start: '-1m' } }),
-    () => RANKING_MS,
+  const ranking = createRouteAnswer('GET /api/v1/topk', {
+    call: () => ({ query: { metric: 'system.cpu.utilization', k: 3, start: '-1m' } }),
+    everyMs: RANKING_MS,
+  });
+  return (
+    <Answered
+      answer={ranking()}
+      what="the ranking"
+      isNone={({ rows }) => rows.length === 0}
+      none={<p>No host has rows of the last minute.</p>}
+    >
+      {(top) => (
+        <p>
+          The busiest hosts of the last minute, ranked in this pool:{' '}
+          {top()
+            .rows.map(({ hostId }) => hostId)
+            .join(', ')}
+        </p>
+      )}
+    </Answered>
   );
-  const hosts = () => answer()?.rows.map(({ hostId }) => hostId) ?? [];
-  return <p>The busiest hosts of the last minute, ranked in this pool: {hosts().join(', ') || '…'}</p>;
 }
 
 export function PartPanel(props: { id: string; part: Part }) {

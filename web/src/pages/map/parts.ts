@@ -1,4 +1,5 @@
 // Turns the last answers of `GET /api/v1/cluster/map` into what the map shows.
+import { type Answer, freshValue } from '../../answers/answer.ts';
 import { roleOf } from '../../break-it/story.ts';
 import type { Json } from '../../parts/api.ts';
 import { bytes, count, shortDuration, whenText, timeOfDay } from '../../parts/format.ts';
@@ -49,16 +50,22 @@ export function rolePill(state: string): Pick<Part, 'state' | 'tone'> {
   return { state, tone: role === 'candidate' ? 'stand' : 'plain' };
 }
 
+const shardsLedBy = ({ figures, state }: Json<'BrokerReport'>): number =>
+  Math.max(0, figures.groupsLed - Number(roleOf(state) === 'leader'));
+
 export function brokerPart({ id, report, answeredAtMs }: Json<'MapBroker'>): Part {
   if (report === null) return unknownPart(id, answeredAtMs);
   const { figures, health, state } = report;
   const isShort = report.memory === 'short';
-  const shardsLed = Math.max(0, figures.groupsLed - Number(roleOf(state) === 'leader'));
   return {
     name: id,
     ...rolePill(state),
     ...((!health.ready || isShort) && { tone: 'warn' }),
-    line: !health.ready ? 'not ready' : isShort ? 'refuses long queries' : `leads ${count(shardsLed, 'shard')}`,
+    line: !health.ready
+      ? 'not ready'
+      : isShort
+        ? 'refuses long queries'
+        : `leads ${count(shardsLedBy(report), 'shard')}`,
     figures: {
       Term: report.term,
       Sessions: figures.sessions,
@@ -69,8 +76,9 @@ export function brokerPart({ id, report, answeredAtMs }: Json<'MapBroker'>): Par
   };
 }
 
-/** The parts of which only brokers know. They are unknown while no broker answers. */
-export function sharedParts({ brokers }: Reading, hosts: Json<'HostList'> | null) {
+/** The parts of which only brokers know. They are unknown while no broker answers. @param shards their number; 0 if it is not known. */
+export function sharedParts({ brokers }: Reading, list: Answer<Json<'HostList'>>, shards: number) {
+  const hosts = freshValue(list);
   const reports = brokers.flatMap(({ report }) => report ?? []);
   const sinceMs = Math.max(0, ...brokers.map(({ answeredAtMs }) => answeredAtMs ?? 0));
   const known = (part: Part): Part => (reports.length === 0 ? unknownPart(part.name, sinceMs) : part);
@@ -84,15 +92,20 @@ export function sharedParts({ brokers }: Reading, hosts: Json<'HostList'> | null
   return {
     agents: known({
       name: 'Agents',
-      state: hosts?.complete ? `${online} online` : 'unknown',
-      tone: !hosts?.complete ? 'unknown' : online < machines.length ? 'warn' : online > 0 ? 'ok' : 'plain',
-      line: hosts?.complete ? `of ${count(machines.length, 'host')}` : 'the list of hosts is incomplete',
+      state: hosts ? `${online} online` : 'unknown',
+      tone: !hosts ? 'unknown' : online < machines.length ? 'warn' : online > 0 ? 'ok' : 'plain',
+      line: hosts ? `of ${count(machines.length, 'host')}` : 'no complete list of hosts',
       figures: {
         'Sessions, with the brokers’ own': sum(({ sessions }) => sessions),
         'Waiting for their turn': sum(({ sessionsWaiting }) => sessionsWaiting),
       },
     }),
-    redis: known(redisPart(reports.filter(({ health }) => health.storage.kind === 'redis'))),
+    redis: known(
+      redisPart(
+        reports.filter(({ health }) => health.storage.kind === 'redis'),
+        shards,
+      ),
+    ),
     pool: known({
       name: 'Top-K pool',
       state: running > 0 ? 'working' : threads > 0 ? 'ready' : 'asleep',
@@ -109,14 +122,20 @@ export function sharedParts({ brokers }: Reading, hosts: Json<'HostList'> | null
   };
 }
 
-function redisPart(reports: readonly Json<'BrokerReport'>[]): Part {
+/** Only the leader of a shard knows its lag. So the lag is unknown unless the leaders of all shards have told theirs. */
+function lagText(reports: readonly Json<'BrokerReport'>[], shards: number): string {
+  const lags = reports.map(({ figures }) => figures.redis?.lagMs ?? Number.NaN);
+  const isCovered = shards > 0 && reports.reduce((sum, report) => sum + shardsLedBy(report), 0) >= shards;
+  return isCovered && !lags.some(Number.isNaN) ? `${shortDuration(Math.max(...lags))} behind` : 'lag unknown';
+}
+
+function redisPart(reports: readonly Json<'BrokerReport'>[], shards: number): Part {
   const name = 'Redis';
   const storage = (reports.find(({ health }) => health.storage.state !== 'ready') ?? reports[0])?.health.storage;
   if (storage === undefined) return { name, state: 'not used', tone: 'absent', line: '', figures: {} };
   const figures = { Address: storage.url ?? '', ...(storage.reason !== '' && { Problem: storage.reason }) };
   const losses = reports.flatMap(({ redisLostAtMs }) => redisLostAtMs ?? []);
-  const lags = reports.flatMap((report) => report.figures.redis?.lagMs ?? []);
-  const line = lags.length === 0 ? '' : `${shortDuration(Math.max(...lags))} behind`;
+  const line = lagText(reports, shards);
   if (losses.length === reports.length) return { name, state: 'no answer', tone: 'unknown', line, figures };
   return { name, state: storage.state, tone: storage.state === 'ready' ? 'ok' : 'warn', line, figures };
 }
