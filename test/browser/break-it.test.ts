@@ -74,7 +74,8 @@ test('after the leader crashes, another broker leads, and no row is missing', as
   assert.match(await part(page, `broker/${crashed}`).innerText(), /unknown\s+since \d\d:\d\d:\d\d/);
   await page.locator(`[data-flow="stored by ${crashed}"][data-state="unknown"]`).waitFor();
   await page.getByRole('button', { name: 'Replay slowly' }).click();
-  await page.getByText(/^Replay, /).waitFor();
+  await page.getByText(/^Replay, .*You crash/).waitFor();
+  assert.is(await page.locator('.map-log').innerText(), 'Raft logs no known leader');
   await page.getByRole('button', { name: 'Back to live' }).click();
   await allRowsArrived(page);
 
@@ -112,7 +113,8 @@ test('the copy in Redis falls behind while Redis is stopped, and catches up', as
   const redis = (hasText: RegExp) => part(page, 'redis').filter({ hasText }).waitFor();
   await page.getByRole('button', { name: 'Stop Redis' }).click();
   await redis(/no answer[\d.]+ s behind/);
-  await page.getByRole('button', { name: 'Start Redis' }).click();
+  await page.getByText('Redis is stopped, so its copy falls behind.').waitFor();
+  await page.getByRole('button', { name: 'Heal Redis' }).click();
   await redis(/ready\d+ ms behind/);
   await page.getByRole('button', { name: 'Empty Redis' }).click();
   await page.getByText('You empty Redis').waitFor();
@@ -152,6 +154,30 @@ test('a batch is followed from its agent to this page', async ({ page }) => {
     await page.locator('.follow-batch li[data-seen="true"]', { hasText }).first().waitFor();
 });
 
+test('without brokers, no page calls one up, and this page’s subscription is unfed until all is healed', async ({ page }) => {
+  const table = await page.context().browser()?.newPage();
+  await table?.goto(new URL('/cluster', page.url()).href);
+  await table?.locator('[data-broker] [data-tone="ok"]').first().waitFor();
+  await part(page, 'subscribers').click();
+  const card = (state: string) => page.locator('.machine-card header', { hasText: new RegExp(`this page${state}`) });
+  await card('live').waitFor();
+  for (const name of ['Stop Redis', 'Crash broker-1', 'Crash broker-2', 'Crash broker-3'])
+    await page.getByRole('button', { name }).click();
+  await card('unfed').waitFor();
+  await table?.locator('.part', { hasText: 'their states are unknown' }).waitFor();
+  assert.is(await table?.locator('.cluster .pill[data-tone="ok"], .cluster [data-look="leads"]').count(), 0);
+  await table?.close();
+
+  await page.getByRole('link', { name: 'Open in the inspector' }).click();
+  await page.locator('.faults-now', { hasText: 'Redis stopped' }).waitFor();
+  await card('unfed').waitFor();
+  await page.goBack();
+  await page.getByRole('button', { name: 'Heal them all' }).click();
+  await part(page, 'redis').getByText('ready').waitFor();
+  await page.getByRole('button', { name: 'Close' }).click();
+  await page.getByText('If its heartbeats stop').waitFor();
+});
+
 test('without the dashboard, every part and every flow is unknown', async ({ page }) => {
   await page.route('**/api/v1/cluster/map', (route) => route.abort());
   await page.getByText('nothing is known of the system').waitFor();
@@ -164,11 +190,11 @@ test('without the dashboard, every part and every flow is unknown', async ({ pag
 
 test('the page works on a phone, and with reduced motion', async ({ page, cluster, problems }) => {
   await page.emulateMedia({ reducedMotion: 'reduce' });
-  await page.setViewportSize({ width: 420, height: 860 });
+  await page.setViewportSize({ width: 390, height: 860 });
   await page.goto(`${cluster.url}/map`);
   await leader(page).first().waitFor();
   await page.locator('[data-state="moving"]').first().waitFor();
-  assert.is(await page.evaluate(() => document.documentElement.scrollWidth), 420);
+  assert.is(await page.evaluate(() => document.documentElement.scrollWidth), 390);
   assert.is(
     await page.evaluate(
       () => document.getAnimations().filter((one) => Reflect.get(one, 'animationName') === 'map-flow').length,

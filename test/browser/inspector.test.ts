@@ -221,7 +221,7 @@ test('ten leaders are killed, and an open page and a later one both draw what ha
       await votesFor(one, leader)?.first().waitFor({ state: 'attached' });
     }
     await one.getByTitle(`Show ${dead}/raft/control`).click();
-    await one.getByRole('button', { name: 'Last leader' }).click();
+    await one.getByRole('button', { name: 'Previous leader' }).click();
     const [, term] = /^At .*: term (\d+), broker-\d leads/.exec(await one.locator('.leadership').innerText()) ?? [];
     assert.ok(Number(term) >= successor.term);
     assert.match(await one.locator('.machine-card header').innerText(), /unknown\s+since \d\d:/);
@@ -233,10 +233,10 @@ test('ten leaders are killed, and an open page and a later one both draw what ha
 });
 
 test('a phone shows the active state, and no state once the dashboard is gone', async ({ browser, cluster }) => {
-  const page = await openInspector(browser, cluster, 420);
+  const page = await openInspector(browser, cluster, 390);
   await page.waitForFunction(() => {
     const box = document.querySelector('[data-active]')?.getBoundingClientRect();
-    return box !== undefined && box.left >= 0 && box.right <= 420 && document.documentElement.scrollWidth <= 420;
+    return box !== undefined && box.left >= 0 && box.right <= 390 && document.documentElement.scrollWidth <= 390;
   });
   await cluster.stop();
   await page.getByText('All states are unknown').waitFor();
@@ -259,7 +259,7 @@ test('a recording opens at its failure, and steps forwards and backwards', async
   const page = await browser.newPage({ viewport: { width: 1360, height: 1000 } });
   page.setDefaultTimeout(TIMEOUT);
   const problems = watchProblems(page);
-  await page.goto(`http://${address}/inspect.html`);
+  await page.goto(`http://${address}/`);
   const active = page.locator('.statechart [data-active]').first();
   await page.getByRole('button', { name: 'told: ops failed at 0.900 s ops never got <b>' }).waitFor();
   await page.locator('.lanes').getByTitle('told: ops').waitFor();
@@ -270,6 +270,13 @@ test('a recording opens at its failure, and steps forwards and backwards', async
   await page.getByRole('button', { name: 'Next fault' }).click();
   await page.getByRole('button', { name: 'Next leader' }).click();
   await page.locator('.machine', { hasText: 'leader' }).click();
+  // The address has the machine and the instant, and the instant of an election brings its zoom.
+  await page.waitForURL(({ searchParams }) => Number(searchParams.get('at')) > run.from + 1_000);
+  const instant = await page.locator('.leadership').innerText();
+  await page.reload();
+  assert.is(await page.locator('.leadership').innerText(), instant);
+  assert.match(await page.locator('.election').innerText(), /asked for votes in term \d+: broker-\d voted for it.*won term/s);
+  await page.getByText(/^[\d.]+ ms in view$/).waitFor();
   const state = () => active.getAttribute('data-state');
   await until('it is the leader', async () => (await state()) === 'leader.settling', TIMEOUT);
   const before = page.getByRole('button', { name: '◂ Step' });

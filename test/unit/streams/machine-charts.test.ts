@@ -89,6 +89,14 @@ test('a change of role leads through the state that chooses the role', () => {
   assert.equal(path('storageUncertain', 'follower'), ['opening', 'follower']);
 });
 
+test('only the arrows of a real transition light up', () => {
+  const chart = { ...describeChart(raftMachine), svg: '' };
+  for (const from of ['unknown', 'replaced', '']) assert.equal(arrowsTaken(chart, from, 'follower'), []);
+  const start = (event: string) => arrowsTaken(chart, 'leader.serving', 'follower', event)[0]?.from;
+  assert.is(start('beat'), 'leader');
+  assert.is(start('append'), ':any opening');
+});
+
 test('every role has a way out, and the reasons of one arrow are told apart', () => {
   const { arrows } = describeChart(raftMachine);
   for (const role of ['learner', 'removed', 'storageUncertain'])
