@@ -61,14 +61,14 @@ test('an election says who asked, who voted for whom, and who refused, and count
   assert.equal(election?.range, [1000, 1006]);
 });
 
-test('an election leaves out the tries without a majority, and the late answer of a thawed broker does not widen it', () => {
+test('an election leaves out the tries without a majority, and the late answer of a thawed broker is no part of it', () => {
   const tries = messagesOf('100 c preVote 2 a! b! d! e!', '400 e preVote 2 a! b! c d!', '401 c preVoteRefusal 1 e');
   const [election] = electionsOf([winner('c', 1005, 2)], [...tries, ...ELECTION, ...messagesOf('9000 b voteReply 2 c')]);
   assert.equal(
     election?.rounds.map(({ asker }) => asker),
     ['c', 'd', 'c'],
   );
-  assert.equal(election?.range, [1000, 1015]);
+  assert.equal(election?.range, [1000, 1006]);
 });
 
 test('a split vote is told with the term that follows it, and a recording without terms takes them from the votes', () => {

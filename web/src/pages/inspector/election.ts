@@ -33,6 +33,8 @@ type Answer = 'yes' | 'lost' | 'no' | 'none';
 const FAILED_TERMS_MAX = 2;
 /** The pre-votes of others belong to an election if they began at most this long before those of the winner. */
 const TOGETHER_MS = 100;
+/** A member that was frozen or cut off answers when it is back. This long after the victory, that is no part of the election. */
+const LATE_MS = 500;
 
 /** @param requests of one member, type and term. It may have asked for pre-votes again and again, so the last request to each counts. */
 function roundOf(requests: readonly Message[], votes: readonly Message[]): Round {
@@ -75,7 +77,7 @@ export function electionsOf(tracks: readonly Track[], messages: readonly Message
   const victories = victoriesOf(tracks);
   return victories.map(({ winner, at, term: known }, index) => {
     const after = victories[index - 1]?.at ?? -Infinity;
-    const before = victories[index + 1]?.at ?? Infinity;
+    const before = Math.min(victories[index + 1]?.at ?? Infinity, at + LATE_MS);
     const votes = all.filter(({ sentAt }) => sentAt > after && sentAt < before);
     const term = known ?? votes.findLast((one) => one.type === 'vote' && one.from === winner && one.sentAt <= at)?.term;
     if (term === undefined) return { winner, term, at, range: [at, at], rounds: [] };
@@ -97,7 +99,7 @@ export function electionsOf(tracks: readonly Track[], messages: readonly Message
       .filter(({ isPreVote, from }) => !isPreVote || from >= began - TOGETHER_MS)
       .sort((a, b) => a.from - b.from);
     const own = rounds.filter((round) => round.term === term);
-    // A frozen member answers when it is thawed, which may be minutes later.
+    // One slow answer must not squeeze the others into a corner.
     const end = Math.min(Math.max(at, ...own.map(({ to }) => to)), at + 2 * (at - began));
     return { winner, term, at, range: [Math.min(began, ...own.map(({ from }) => from)), end], rounds };
   });

@@ -7,6 +7,8 @@ import { isVote, type Message } from './source.ts';
 const STUB = 9;
 /** The approximate number of messages that are drawn of each kind and direction. */
 const MESSAGES_ACROSS = 90;
+/** In a wider view, only votes have heads, because the others would hide them. */
+const HEADS_MS = 1_000;
 const TONES = ['vote', 'reply', 'refusal', 'append', 'plain'] as const;
 
 function toneOf(message: Message): (typeof TONES)[number] {
@@ -52,6 +54,8 @@ export function Messages(props: {
     const [from, to] = props.range;
     return drawn().filter(({ sentAt, arrivedAt }) => sentAt <= to && (arrivedAt ?? sentAt) >= from);
   });
+  const isClose = createMemo(() => length() < HEADS_MS);
+  const hasHead = (message: Message) => message.arrivedAt !== null && (isVote(message) || isClose());
   function heightsOf({ from, to, arrivedAt }: Message): readonly [start: number, end: number] {
     const [fromTop = 0, fromBottom = 0] = props.bars.get(from) ?? [];
     const [toTop = 0, toBottom = 0] = props.bars.get(to) ?? [];
@@ -88,7 +92,7 @@ export function Messages(props: {
             data-tone={toneOf(message)}
             data-pre={message.type.startsWith('preVote')}
             data-lost={message.arrivedAt === null}
-            marker-end={message.arrivedAt === null ? undefined : `url(#head-${toneOf(message)})`}
+            marker-end={hasHead(message) ? `url(#head-${toneOf(message)})` : undefined}
           >
             <title>{textOf(message)}</title>
           </line>
