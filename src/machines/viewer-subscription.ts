@@ -5,7 +5,7 @@
 //      └───────── lost ─────────┴────────┴──▶ resuming: waiting ──retry.due──▶ asking ──answer──▶ live
 //                                                          ▲                      │
 //                                                          └──────── lost ────────┘ tries the next broker; no answer in time counts as lost
-//   live ⇄ unfed: the subscription reads a stream that it shares with others, and that stream has no broker
+//   live ⇄ unfed: the stream is open, but its broker reaches no majority; or it is shared with others, and looks for a broker
 //   changed: live, unfed ──▶ opening; lagging ──▶ changedWhileLagging, until the broker answers or the browser has room
 //   refused · unsubscribed, in any state ──▶ closed
 //
@@ -24,7 +24,7 @@ export type ViewerEvent = { readonly at: Millis } & (
   | { readonly type: 'upstream.lost' }
   /** The broker answered on the newest stream. */
   | { readonly type: 'upstream.answered' }
-  /** The shared stream has lost its broker, and looks for another one by itself. */
+  /** No rows can reach the stream for now. Opening another one would not help. */
   | { readonly type: 'feed.lost' }
   | { readonly type: 'feed.back' }
   /** The request is invalid or not supported, so no other broker would accept it. */
@@ -100,7 +100,7 @@ export const viewerSubscriptionMachine = setup({
       },
     },
     unfed: {
-      description: 'No broker feeds the stream that it shares with others. That stream looks for another broker.',
+      description: 'Its stream is open, but no broker that reaches a majority feeds it.',
       on: {
         ...commonTransitions,
         'feed.back': 'live',

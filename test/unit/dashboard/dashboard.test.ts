@@ -148,6 +148,24 @@ test('the chart of a subscription has its name, and is live only while a broker 
   assert.equal(states(), ['dashboard/subscription/1/mine live', 'dashboard/subscription/2 live']);
 });
 
+test('a subscription is not live while its broker reaches no majority, although the stream stays open', async () => {
+  const { clock, browser, last, inspector, states } = dashboard();
+  const stateAfterPings = async () => {
+    await settled();
+    clock.advance(limits.dashboard.membersIntervalMs);
+    await settled();
+    return inspector.machine('dashboard/subscription/1')?.state;
+  };
+  browser().say({ op: 'subscribe', id: 's' });
+  last().inbox.next(rows('1'));
+  assert.is(await stateAfterPings(), 'live');
+  for (const broker of BROKERS) states.set(broker, 'cut off');
+  assert.is(await stateAfterPings(), 'unfed');
+  assert.not(last().closed);
+  states.clear();
+  assert.is(await stateAfterPings(), 'live');
+});
+
 test('a stream never continues at the broker that has just failed, even if other requests take turns in the meantime', async () => {
   const { browser, clock, last, route } = dashboard({ listHosts: noHosts });
   browser().say({ op: 'subscribe', id: 's' });

@@ -3,6 +3,7 @@
 //
 // This is nginx's smooth weighted round robin: in each turn every broker's credit grows by its weight, and the broker with the most credit is
 // chosen and pays the sum of all weights.
+import { BehaviorSubject } from 'rxjs';
 import type { Millis } from '../../../core/base/ids.ts';
 
 export interface BrokerBalancer {
@@ -11,6 +12,8 @@ export interface BrokerBalancer {
   setAddresses(addresses: readonly string[]): void;
   answered(address: string, latencyMs: Millis, hasMajority?: boolean): void;
   failed(address: string): void;
+  /** Follows whether the broker has reached a majority at its last answer. */
+  majorityOf(address: string): BehaviorSubject<boolean> | undefined;
   /** True if another broker answers, and has reached a majority at its last answer. */
   hasMajorityBesides(address: string): boolean;
   /** True if only others reach a majority. */
@@ -24,7 +27,7 @@ interface Broker {
   credit: number;
   /** The sequence number of its last failure, which orders the failed brokers; 0 if it works. */
   failureNumber: number;
-  hasMajority: boolean;
+  readonly hasMajority: BehaviorSubject<boolean>;
 }
 
 /** Differences in latency below this are noise. */
@@ -44,14 +47,16 @@ export function createBrokerBalancer(addresses: readonly string[], first: number
   if (firstBroker !== undefined) firstBroker.credit = HEAD_START;
   const find = (address: string) => brokers.find((broker) => broker.address === address);
   const hasMajorityBesides = (address: string): boolean =>
-    brokers.some((other) => other.address !== address && other.hasMajority && other.failureNumber === 0);
-  const isCutOff = (address: string): boolean => find(address)?.hasMajority === false && hasMajorityBesides(address);
+    brokers.some((other) => other.address !== address && other.hasMajority.value && other.failureNumber === 0);
+  const isCutOff = (address: string): boolean =>
+    find(address)?.hasMajority.value === false && hasMajorityBesides(address);
   const byPreference = (a: Broker, b: Broker): number =>
     a.failureNumber - b.failureNumber ||
     Number(isCutOff(a.address)) - Number(isCutOff(b.address)) ||
     b.credit - a.credit;
 
   return {
+    majorityOf: (address) => find(address)?.hasMajority,
     hasMajorityBesides,
     isCutOff,
     next() {
@@ -70,9 +75,9 @@ export function createBrokerBalancer(addresses: readonly string[], first: number
       broker.latencyMs =
         broker.latencyMs === null ? latencyMs : broker.latencyMs * (1 - NEWEST_WEIGHT) + latencyMs * NEWEST_WEIGHT;
       // Drop the credit that it gathered while it was down or cut off.
-      if (broker.failureNumber > 0 || !broker.hasMajority) broker.credit = 0;
-      broker.hasMajority = hasMajority;
+      if (broker.failureNumber > 0 || !broker.hasMajority.value) broker.credit = 0;
       broker.failureNumber = 0;
+      if (broker.hasMajority.value !== hasMajority) broker.hasMajority.next(hasMajority);
     },
     failed(address) {
       const broker = find(address);
@@ -86,5 +91,5 @@ const newBroker = (address: string): Broker => ({
   latencyMs: null,
   credit: 0,
   failureNumber: 0,
-  hasMajority: true,
+  hasMajority: new BehaviorSubject(true),
 });

@@ -101,6 +101,7 @@ function openStream(
   );
   return {
     inbox,
+    isFed: balancer.majorityOf(address),
     pause: () => source.pause(),
     resume: () => source.resume(),
     close() {

@@ -15,17 +15,12 @@ import type { Source } from '../../../streams/sink.ts';
 import type { ActorPorts } from '../../../streams/actor-ports.ts';
 import { callerError } from '../../../streams/caller-error.ts';
 
-export interface Upstream<T> extends Source<T> {
-  /** Set if the source stays open while it has no broker. It is `isLive` of the stream behind it. */
-  readonly isFed?: BehaviorSubject<boolean>;
-}
-
 export interface ReconnectingStreamPorts<T> extends ActorPorts {
   readonly machineId: string;
   /** The number of brokers that can be tried. */
   readonly brokers: () => number;
   /** Opens a source that begins after the last message that was passed on. */
-  readonly open: () => Upstream<T>;
+  readonly open: () => Source<T>;
   readonly pass: (message: T) => void;
   /** Called when the stream has ended because the request is invalid or not supported. */
   readonly refused: (error: VedetteError) => void;
@@ -48,7 +43,7 @@ export const isWrongRequest = (error: unknown): error is VedetteError =>
 
 export function openReconnectingStream<T>(ports: ReconnectingStreamPorts<T>): ReconnectingStream {
   const { clock, random } = ports;
-  let upstream: { source: Upstream<T>; subscription: Subscription } | null = null;
+  let upstream: { source: Source<T>; subscription: Subscription } | null = null;
   let retry: Timer | null = null;
   const isLive = new BehaviorSubject(false);
 

@@ -19,7 +19,7 @@ import type { Source } from '../../../streams/sink.ts';
 import { selectionKey } from '../../query/subscriptions/selection.ts';
 import type { BrokerPool } from '../brokers/broker-pool.ts';
 import type { SubscribeMessage } from './browser-messages.ts';
-import { type ReconnectingStream, openReconnectingStream, type Upstream } from './reconnecting-stream.ts';
+import { type ReconnectingStream, openReconnectingStream } from './reconnecting-stream.ts';
 import { createPushWriter, type Push, type PushWriter } from './push.ts';
 import { SharedReader } from './shared-reader.ts';
 import type { ActorPorts } from '../../../streams/actor-ports.ts';
@@ -38,7 +38,7 @@ export function subscribeRequestOf(params: StreamParams): vedette.v1.ISubscribeR
 }
 
 export interface SharedStreams {
-  read(params: StreamParams, from: StreamStart): Upstream<Push>;
+  read(params: StreamParams, from: StreamStart): Source<Push>;
   /** The number of shared streams. */
   readonly count: number;
   stop(): void;
@@ -146,7 +146,7 @@ export class SharedStream {
     return this.#ports.params.delivery === 'latest';
   }
 
-  read(from: StreamStart): Upstream<Push> {
+  read(from: StreamStart): Source<Push> {
     const { clock, newWriter } = this.#ports;
     const reader = new SharedReader({
       stream: this,
