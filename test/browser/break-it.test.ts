@@ -154,7 +154,9 @@ test('a batch is followed from its agent to this page', async ({ page }) => {
     await page.locator('.follow-batch li[data-seen="true"]', { hasText }).first().waitFor();
 });
 
-test('without brokers, no page calls one up, and this page’s subscription is unfed until all is healed', async ({ page }) => {
+test('without brokers, no page calls one up, and this page’s subscription is unfed until all is healed', async ({
+  page,
+}) => {
   const table = await page.context().browser()?.newPage();
   await table?.goto(new URL('/cluster', page.url()).href);
   await table?.locator('[data-broker] [data-tone="ok"]').first().waitFor();

@@ -275,7 +275,10 @@ test('a recording opens at its failure, and steps forwards and backwards', async
   const instant = await page.locator('.leadership').innerText();
   await page.reload();
   assert.is(await page.locator('.leadership').innerText(), instant);
-  assert.match(await page.locator('.election').innerText(), /asked for votes in term \d+: broker-\d voted for it.*won term/s);
+  assert.match(
+    await page.locator('.election').innerText(),
+    /asked for votes in term \d+: broker-\d voted for it.*won term/s,
+  );
   await page.getByText(/^[\d.]+ ms in view$/).waitFor();
   const state = () => active.getAttribute('data-state');
   await until('it is the leader', async () => (await state()) === 'leader.settling', TIMEOUT);

@@ -63,7 +63,10 @@ test('an election says who asked, who voted for whom, and who refused, and count
 
 test('an election leaves out the tries without a majority, and the late answer of a thawed broker is no part of it', () => {
   const tries = messagesOf('100 c preVote 2 a! b! d! e!', '400 e preVote 2 a! b! c d!', '401 c preVoteRefusal 1 e');
-  const [election] = electionsOf([winner('c', 1005, 2)], [...tries, ...ELECTION, ...messagesOf('9000 b voteReply 2 c')]);
+  const [election] = electionsOf(
+    [winner('c', 1005, 2)],
+    [...tries, ...ELECTION, ...messagesOf('9000 b voteReply 2 c')],
+  );
   assert.equal(
     election?.rounds.map(({ asker }) => asker),
     ['c', 'd', 'c'],

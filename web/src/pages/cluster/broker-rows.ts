@@ -23,7 +23,7 @@ export interface BrokerRow {
 const UNKNOWN: Pill = ['unknown', 'unknown'];
 
 function stateOf({ id, state, membership, storageUncertain }: Node, status: Layout['status'], answers: boolean): Pill {
-  if (state === 'down') return [answers ? 'cut off' : 'down', 'bad'];
+  if (state === 'down' || (state === 'connecting' && !answers)) return [answers ? 'cut off' : 'down', 'bad'];
   if (state !== 'up') return [state === 'suspect' ? 'late' : state, 'warn'];
   if (membership !== 'member') return [membership, 'warn'];
   if (storageUncertain.length > 0) return ['up, storage uncertain', 'warn'];
@@ -33,7 +33,17 @@ function stateOf({ id, state, membership, storageUncertain }: Node, status: Layo
   return hasGaps ? ['up, lacks history', 'warn'] : ['up', 'ok'];
 }
 
-export function brokerRows(layout: Answer<Layout>, map: Answer<Json<'SystemMap'>>): BrokerRow[] {
+/** True if a broker reaches no other, although others answer the dashboard. The layout says so only after some seconds. */
+function isCutOff(id: string, links: readonly Json<'LinkStatus'>[]): boolean {
+  const own = links.filter(({ from }) => from === id);
+  return own.length > 0 && own.length < links.length && own.every(({ state }) => state !== 'up');
+}
+
+export function brokerRows(
+  layout: Answer<Layout>,
+  map: Answer<Json<'SystemMap'>>,
+  links: readonly Json<'LinkStatus'>[],
+): BrokerRow[] {
   const nodes = lastValue(layout)?.list.nodes ?? [];
   const brokers = lastValue(map)?.brokers ?? [];
   const status = freshValue(layout)?.status;
@@ -46,9 +56,10 @@ export function brokerRows(layout: Answer<Layout>, map: Answer<Json<'SystemMap'>
     const isUp = status !== undefined && node?.state === 'up';
     // The dashboard may be unable to reach a broker that the others see.
     const { state: role, tone } = rolePill(report?.state ?? (isUp ? node.role : 'unknown'));
+    const state = status && node ? stateOf(node, status, report !== null) : UNKNOWN;
     return {
       id,
-      state: status && node ? stateOf(node, status, report !== null) : UNKNOWN,
+      state: state !== UNKNOWN && isCutOff(id, links) ? ['cut off', 'bad'] : state,
       role: [role, tone],
       silentSinceMs: role === 'unknown' ? (own?.answeredAtMs ?? null) : null,
       leads: isUp ? node.leads.length : null,

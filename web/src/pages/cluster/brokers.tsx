@@ -7,7 +7,7 @@ import { brokerRows, leaderText } from './broker-rows.ts';
 import type { ClusterData } from './cluster-data.ts';
 
 export function Brokers(props: { data: ClusterData }) {
-  const rows = createMemo(() => brokerRows(props.data.layout(), props.data.map()));
+  const rows = createMemo(() => brokerRows(props.data.layout(), props.data.map(), props.data.links()));
   const shards = () => lastValue(props.data.layout())?.status.shards.length;
   const isCluster = () => rows().length > 1;
   /** The connections of a broker to the others, as it reports them. */

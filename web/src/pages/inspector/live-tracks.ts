@@ -20,10 +20,10 @@ const BROKEN = /^(crashing|crashed|frozen|backingOff)/;
 
 export function faultsOf({ last, transitions }: Past): Fault[] {
   if (last.kind !== 'process') return [];
-  return transitions.flatMap(({ to: kind, at }, index) =>
-    BROKEN.test(kind)
-      ? [{ kind, on: [withoutProcess(last.id)], from: at, to: transitions[index + 1]?.at ?? null }]
-      : [],
+  // `crashing` leads to `crashed` within moments, and both are one fault.
+  const changes = transitions.filter(({ from, to }) => !(from.startsWith('crashing') && to.startsWith('crashed')));
+  return changes.flatMap(({ to: kind, at }, index) =>
+    BROKEN.test(kind) ? [{ kind, on: [withoutProcess(last.id)], from: at, to: changes[index + 1]?.at ?? null }] : [],
   );
 }
 
