@@ -29,7 +29,10 @@ const QUERY_FOLDERS = [
   'src/actors/alerts/',
 ];
 const BEHIND_READER = /^src\/actors\/\w+\/(?:history|redis|pool|shard\/window|reader(?!\/reader\.ts))\//;
-const WINDOW = /[sS]hard\??\.window\b|\bwindow\??\.(?:read|series|schemas|newest|hosts)\b/;
+const WINDOW = /[sS]hard\??\.window\b|\bwindow\??\.(?:read|select|list|schemas|newest|hostIds)\b/;
+/** The maps of a store. Only its shard, and the writer of Redis that follows the shard's log, may use them. */
+const STORE_MAPS = /\b(?:window|series|store)\??\.(?:hosts\.(?:get|has|keys|values|forEach)|index)\b/;
+const STORE_READERS = ['src/actors/query/', 'src/actors/storage/history/', 'src/actors/features/'];
 /** The pages may import this file with `import type`, which leaves nothing in their bundle. */
 const API_TYPES = 'src/actors/base/api/table/json.ts';
 /** The client also runs in browsers. Only its entry for Node.js may import more than this. */
@@ -236,6 +239,7 @@ function checkLines(file, text) {
     [file !== EVICTION_FILE, EVICTION, () => `use BoundedMap of ${EVICTION_FILE} to limit a map`],
     [isPure, IO_GLOBALS, (found) => `law 1: ${found} does I/O; use events and effects instead`],
     [isIn(file, QUERY_FOLDERS), WINDOW, (found) => `law 6: use actors/query/reader/reader.ts instead of ${found}`],
+    [isIn(file, STORE_READERS), STORE_MAPS, (found) => `use the methods in src/core/data/series/store.ts instead of ${found}`],
     [isMachine, PROMISES, (found) => `law 1: machines must not use promises (${found})`],
     [isMachine, LIVE_ACTORS, (found) => `law 1: machines must not use ${found}`],
   ];

@@ -1,4 +1,5 @@
 // Tests that every HistoryStore must pass (src/actors/storage/history/history-store.ts).
+import { Texts } from '../../src/core/data/series/texts.ts';
 import { suite, type Test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { HistoryReduce, HistorySamples, HistoryStore } from '../../src/actors/storage/history/history-store.ts';
@@ -207,8 +208,9 @@ function checkRollups(check: (what: string, run: (tested: HistoryUnderTest) => P
 async function listsEachValueOnce({ store }: { store: HistoryStore }) {
   const records = HOSTS.flatMap((host) => ['x', 'y'].map((job) => recordOf(host, series('up', { job }), [0, 1])));
   await store.store(0, { first: 1, last: 1 }, oneChunk(records));
-  const found = await store.series({ ...selecting({ seriesMax: 2 }), label: 'job' }, AT_ONCE);
-  assert.equal(found.kind === 'found' && found.texts?.toSorted(), ['x', 'y']);
+  const texts = new Texts('job');
+  const found = await store.series({ ...selecting({ seriesMax: 2 }), texts }, AT_ONCE);
+  assert.equal(found.kind === 'found' && [...texts.found].sort(), ['x', 'y']);
 }
 
 async function listsOnlyItsRange({ store }: { store: HistoryStore }) {
@@ -219,8 +221,9 @@ async function listsOnlyItsRange({ store }: { store: HistoryStore }) {
   ];
   for (const [at, part] of parts.entries()) await store.store(0, { first: at + 1, last: at + 1 }, oneChunk(part));
   async function jobs(query: Asked) {
-    const found = await store.series({ ...selecting(query), label: 'job' }, AT_ONCE);
-    return found.kind === 'found' && found.texts?.toSorted().join();
+    const texts = new Texts('job');
+    const found = await store.series({ ...selecting(query), texts }, AT_ONCE);
+    return found.kind === 'found' && [...texts.found].sort().join();
   }
   for (let round = 0; round < 2; round++) {
     assert.is(await jobs({}), 'early,late,node,of-b');

@@ -362,7 +362,7 @@ export const limits = {
     liveResultBytesMax: 4 * MIB,
     /** An unchanged list of alerts is sent again after this time, as a sign of life. */
     alertsRepeatMs: 5_000,
-    /** While a live query selects nothing, its names are checked this often. A check reads all recent series. */
+    /** While a live query selects nothing, its names are checked this often. A check asks every shard. */
     namesCheckMs: 30_000,
     /** The answer to a pull ends after this size of packed values, or after this time. It then says that there is more. */
     pullBytes: 256 * KIB,

@@ -85,8 +85,9 @@ async function openPods() {
   return async (label: string | null, from: number, to: number, query: Partial<HistorySeries> = {}) => {
     const matchers: Matcher[] = label === null ? [] : [{ label, op: '!=', value: '' }];
     const all = { shards: [0], recent: [], hosts: hostsOf(HOSTS), selector: selecting(matchers), seriesMax: 100 };
-    const found = await store.series({ ...all, startMs: hour(from), endMs: hour(to), label, ...query }, noPause);
-    return found.kind === 'found' ? found.texts?.toSorted().join(' ') : found.kind;
+    const texts = new Texts(label);
+    const found = await store.series({ ...all, startMs: hour(from), endMs: hour(to), texts, ...query }, noPause);
+    return found.kind === 'found' ? [...texts.found].sort().join(' ') : found.kind;
   };
 }
 

@@ -450,7 +450,7 @@ async function withSixHours(history: boolean) {
   /** The hours of rows that each host has in memory. */
   const hoursInMemory = () =>
     [...cluster.broker(broker).shards.values()].flatMap(({ window }) =>
-      [...window.hosts.keys()].map((host) => {
+      [...window.hostIds()].map((host) => {
         const { timestamps } = window.read(host, 0, START, () => false, Number.POSITIVE_INFINITY);
         return (timestamps.length * EVERY) / HOUR;
       }),

@@ -31,7 +31,7 @@ const NAMES_WITHIN_MS: Millis = 5 * 60 * 1000;
 async function readNames({ pool, state, clock }: NamesPorts): Promise<KnownNames> {
   const startTime = toTimestamp(clock.now() - NAMES_WITHIN_MS);
   // A count would hide the unit, which is part of a metric's name in PromQL.
-  const request = { metric: '*', function: 'max', groupBy: ['series'], startTime };
+  const request = { metric: '*', function: 'max', groupBy: ['series'], onlyNames: true, startTime };
   const [{ series }, { hosts: all }] = await Promise.all([
     pool.call((client, deadlineMs) => client.aggregate(request, { deadlineMs })),
     createFetchHosts(pool)(['*', OWN_HOSTS]),

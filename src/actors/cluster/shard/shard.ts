@@ -4,11 +4,14 @@ import type { Observable } from 'rxjs';
 import type { AppliedEntry, HostRecord, Schema, SeriesDefinition } from '../../../core/data/model/frame.ts';
 import type { HostId, LogIndex, Millis, ShardId } from '../../../core/base/ids.ts';
 import type { Outcome } from '../../../core/data/cluster/outcome.ts';
+import type { SeriesPredicate } from '../../../core/data/series/predicate.ts';
+import type { MemoryStore, TimeRange } from '../../../core/data/series/store.ts';
+import type { Work } from '../../../core/base/work.ts';
 import type { RaftGroup } from '../raft/raft-group.ts';
 import type { ProposalOutcome, RowProposal } from './row-proposal.ts';
 import type { SampleChanges } from './sample-changes.ts';
 import type { SeriesStore } from './series/series-store.ts';
-import type { SampledSeries } from './window/read-series.ts';
+import type { Places } from './window/schema-index.ts';
 
 export interface WindowColumn {
   readonly series: SeriesDefinition;
@@ -25,16 +28,18 @@ export interface WindowRead {
   readonly missingThroughMs: Millis | null;
 }
 
-/** A host in a window. Worker threads identify the host by its number. */
-export interface WindowedHost {
-  readonly number: number;
-  /** Rows up to this time were evicted. Null if none were. */
+/** The series store, as queries see it. */
+export interface RecordStore extends MemoryStore {
+  /** The floor of all hosts that are not in memory; null until one has left it altogether. A new host may be one of them. */
   readonly floor: Millis | null;
+  /** @param definition asks for one series of the host. */
+  has(host: HostId, definition?: SeriesDefinition): boolean;
+  seriesCount(host: HostId): number;
 }
 
-export interface HotWindow {
+/** Beyond what every store can do, the window has two shortcuts: whole rows, and numbers with which worker threads read it in place. */
+export interface HotWindow extends MemoryStore {
   readonly bytes: number;
-  readonly hosts: ReadonlyMap<HostId, WindowedHost>;
   /** The rows from `startMs` to `endMs`, both inclusive, oldest first. */
   read(
     host: HostId,
@@ -43,18 +48,14 @@ export interface HotWindow {
     wanted: (series: SeriesDefinition) => boolean,
     maxRows: number,
   ): WindowRead;
-  /** The samples of these columns in the same range, series by series. Columns with the same identity are one series. */
-  series(
-    host: HostId,
-    startMs: Millis,
-    endMs: Millis,
-    columnsOf: (schema: Schema) => readonly number[],
-    identityOf: (series: SeriesDefinition) => string,
-  ): readonly SampledSeries[];
   /** The schemas of rows in the same range. */
   schemas(host: HostId, startMs: Millis, endMs: Millis): ReadonlySet<Schema>;
-  /** The timestamp of the newest row. */
-  newest(host: HostId): Millis | undefined;
+  /** Visits all hosts, with their numbers in shared memory. */
+  eachNumber(visit: (host: HostId, number: number) => void): void;
+  /** The numbers in shared memory of the schemas of rows in the range. */
+  schemaNumbers(host: HostId, range: TimeRange): readonly number[];
+  /** Visits the wanted definitions, with their columns in all schemas. */
+  places(wanted: SeriesPredicate, visit: (found: Places) => void): Work<void>;
 }
 
 export interface ShardCounters {
@@ -127,5 +128,5 @@ export const lastSeenOf = (
 ): Millis =>
   Math.max(
     hosts.get(host)?.lastSeenMs ?? 0,
-    Math.min(Math.max(window.newest(host) ?? 0, series.hosts.get(host)?.newest ?? 0), now),
+    Math.min(Math.max(window.newest(host) ?? 0, series.newest(host) ?? 0), now),
   );

@@ -25,7 +25,8 @@ export function parseAggregate(request: vedette.v1.AggregateRequest, now: Millis
   const fn = parseFunction(request.function || 'avg', 'function');
   const stepMs = request.stepMs === 0 ? null : request.stepMs;
   const parsed = { fn, ...parseCommon(request, now), by: request.groupBy, stepMs, top: null };
-  return checked({ ...parsed, ...screenFrom(request.screen) }, { step: 'step_ms', by: 'group_by' });
+  const hints = { ...screenFrom(request.screen), ...(request.onlyNames && { onlyNames: true }) };
+  return checked({ ...parsed, ...hints }, { step: 'step_ms', by: 'group_by' });
 }
 
 /** @throws VedetteError INVALID_ARGUMENT naming the message's field. */

@@ -86,7 +86,7 @@ export function createAggregates(ports: AggregatesPorts): Aggregates {
     }
     const partials = isFullestDisk(request) ? [await fullestDisks(request, { read, run })] : await read(request);
     const result = await run(merge(request, partials));
-    if (missing.size === 0) ports.reader.publish(request, result);
+    if (missing.size === 0 && request.onlyNames !== true) ports.reader.publish(request, result);
     return [result, { missing: [...missing], unconfirmed: [...unconfirmed] }];
   }
 

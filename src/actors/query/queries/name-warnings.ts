@@ -129,6 +129,7 @@ async function recentSeries(
     groupBy: [by],
     // A count would hide the unit, which is part of a metric's name in PromQL.
     function: 'max',
+    onlyNames: true,
     startTime: toTimestamp(Math.floor((clock.now() - RECENT_MS) / 1000) * 1000),
     consistency: vedette.v1.Consistency.EVENTUAL,
   };

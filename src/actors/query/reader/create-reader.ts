@@ -11,7 +11,8 @@ import type { PublishedAggregates } from '../../storage/redis/published-aggregat
 import type { RedisReads } from '../../storage/redis/redis-reads.ts';
 import { createCachedReductions, type WatchedShard } from './cached-reductions.ts';
 import { reduceMemory } from './plan.ts';
-import { listLabels, listSeries } from './list-series.ts';
+import { listGroups } from './list-groups.ts';
+import { listSeries, listTexts } from './list-series.ts';
 import { readRows } from './read-rows.ts';
 import { readSamples } from './read-series.ts';
 import { later } from './find-series.ts';
@@ -20,7 +21,7 @@ import { isKnown, withGone, withMissing } from './gone-targets.ts';
 import type { ReadableShard, Reader, SampleQuery, SeriesSet, TimeRange } from './reader.ts';
 import { reduceWithFiles } from './reduce-files.ts';
 import { countGroups, onlyGroup } from './series-groups.ts';
-import { despiteEviction, evictedThrough, evictionMark, filesOrMemory, type Sources } from './sources.ts';
+import { despiteEviction, evictedThrough, evictionMark, filesOrMemory, hostsInMemory, type Sources } from './sources.ts';
 import { newestRowOf } from './stored-rows.ts';
 
 export interface ReaderPorts extends Pick<Sources, 'budget' | 'pool'>, Partial<Pick<Sources, 'files' | 'admit'>> {
@@ -91,10 +92,7 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
     },
     groups: (shard, query, pace) => runPaced(countGroups(shard, query), pace),
     newestRow: (shard, host, metrics, pace) => runPaced(newestRowOf(shard, host, metrics), pace),
-    newest({ window, series }, host) {
-      const [rowMs, sampleMs = Number.NEGATIVE_INFINITY] = [window.newest(host), series.hosts.get(host)?.newest];
-      return sampleMs > (rowMs ?? Number.NEGATIVE_INFINITY) ? sampleMs : rowMs;
-    },
+    newest: ({ window, series }, host) => later(window.newest(host) ?? null, series.newest(host) ?? null) ?? undefined,
     async isInFiles(shard, host) {
       const { shards, missingThroughMs } = await withGone(sources.files, [shard], {
         startMs: 0,
@@ -110,17 +108,13 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
         range.endMs,
       ) ?? evictedThrough(shards, () => true, range) === null,
     series: (all, query, pace) => readSet(all, query, (shards) => listSeries(sources, shards, query, pace)),
-    labels: (all, query, name, pace) => readSet(all, query, (shards) => listLabels(sources, shards, query, name, pace)),
+    labels: (all, query, name, pace) => readSet(all, query, (shards) => listTexts(sources, shards, query, name, pace)),
     samples: (all, query, pace) => readSet(all, query, (shards) => readSamples(sources, shards, query, pace)),
     async reduce(shards, request, pace = WITHOUT_PAUSES) {
       checkRequest(request);
-      const hosts = () =>
-        shards.flatMap(({ window, series, hosts }) => [
-          ...window.hosts.keys(),
-          ...series.hosts.keys(),
-          ...hosts.keys(),
-        ]);
+      const hosts = () => shards.flatMap((shard) => [...hostsInMemory(shard), ...shard.hosts.keys()]);
       await runPaced(learnHosts(request.hosts, hosts), pace);
+      if (request.onlyNames === true) return listGroups(sources, shards, request, pace);
       const compute = () => reduce(shards, request, pace);
       return fromCache === null || !shards.every(canBeWatched) ? compute() : fromCache(shards, request, compute);
     },

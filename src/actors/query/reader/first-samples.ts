@@ -8,12 +8,13 @@ import { firstAtLeast } from '../../../core/data/history/series-runs.ts';
 import type { HostId, Millis } from '../../../core/base/ids.ts';
 import { seriesKey } from '../../../core/data/model/names.ts';
 import { matchHostNames } from '../../../core/data/model/own-hosts.ts';
+import { predicateOf } from '../../../core/data/series/predicate.ts';
 import type { Work } from '../../../core/base/work.ts';
 import type { TimesAndValues } from '../../cluster/shard/series/series-memory.ts';
-import { addMetrics, type ColumnsOf, columnsOfMetrics, type FoundHost, foundHost } from './find-series.ts';
-import { later, missingAt, partsOf } from './find-series.ts';
+import { findHosts, type FoundHost, type FoundSeries, later, missingAt, partsOf, seriesOf } from './find-series.ts';
 import { measuredOf } from './join-samples.ts';
 import type { ReadableShard, TimeRange } from './reader.ts';
+import { hostsInMemory } from './sources.ts';
 
 /** Most series have a sample within this time. Only the others are read further. */
 export const SOON_MS = 60_000;
@@ -40,13 +41,15 @@ export function* findFirsts(
   { lateFromMs = Number.POSITIVE_INFINITY, onlyLate = false } = {},
 ): Work<FoundFirsts> {
   const { metrics, endMs, stepMs } = request;
-  const [isWanted, columnsOf] = [matchHostNames(request.hosts), columnsOfMetrics(metrics)];
+  const isWanted = matchHostNames(request.hosts);
+  const wanted = predicateOf(metrics, 'metric');
   const soon = { startMs: cut, endMs: Math.min(cut + SOON_MS - 1, lateFromMs - 1, endMs) };
   const series: FirstSamples[] = [];
   let missingThroughMs: Millis | null = null;
 
-  function* read(host: FoundHost, range: TimeRange, columns: ColumnsOf, found: Map<string, FirstSamples>): Work<void> {
-    for (const parts of partsOf(host, range, columns)) {
+  function* read(host: FoundHost, all: readonly FoundSeries[], range: TimeRange, found: Map<string, FirstSamples>): Work<void> {
+    for (const one of all) {
+      const parts = partsOf(one, range);
       const { times, values } = measuredOf(parts);
       const [key, [time = Number.POSITIVE_INFINITY]] = [seriesKey(parts.definition), times];
       if (time < (found.get(key)?.times[0] ?? Number.POSITIVE_INFINITY)) {
@@ -59,16 +62,13 @@ export function* findFirsts(
   }
 
   for (const shard of shards) {
-    const ids = new Set([...shard.window.hosts.keys(), ...shard.series.hosts.keys()]);
-    const hosts = [...ids].filter(isWanted).map((id) => foundHost(shard, id));
-    yield* addMetrics(hosts, metrics, { startMs: cut, endMs });
-    for (const host of hosts) {
+    const ids = hostsInMemory(shard).filter(isWanted);
+    for (const host of yield* findHosts(shard, ids, wanted, { startMs: cut, endMs })) {
       const found = new Map<string, FirstSamples>();
-      yield* read(host, soon, columnsOf, found);
-      const early = new Set(found.keys());
-      const stored = host.stored.filter(({ indexed }) => !early.has(seriesKey(indexed.definition)));
-      const others: ColumnsOf = (schema) => columnsOf(schema).filter((column) => !early.has(schema.keys[column] ?? ''));
-      if (soon.endMs < endMs) yield* read({ ...host, stored }, { startMs: soon.endMs + 1, endMs }, others, found);
+      const all = yield* seriesOf(host);
+      yield* read(host, all, soon, found);
+      const others = all.filter(({ definition }) => !found.has(seriesKey(definition)));
+      if (soon.endMs < endMs) yield* read(host, others, { startMs: soon.endMs + 1, endMs }, found);
       const count = series.length;
       for (const one of found.values()) if (!onlyLate || (one.times[0] ?? 0) >= lateFromMs) series.push(one);
       if (!onlyLate || series.length > count)

@@ -29,7 +29,7 @@ export async function withGoneLabels(
   const gone = new Set<string>();
   // After a start, the log brings the series of such targets back into memory for a while.
   for (const { gone: inFiles = [], series, hosts } of shards)
-    for (const names of [inFiles, series.hosts.keys()])
+    for (const names of [inFiles, series.hostIds()])
       for (const host of names) if (!hosts.has(host) && host !== NO_HOST && isWanted(host)) gone.add(host);
   if (gone.size === 0) return found;
   const selector = { ...finish(selectSeries(DESCRIBING)), hosts: (host: string) => gone.has(host) };

@@ -17,8 +17,8 @@ export interface WithGone<S extends ReadableShard> {
 function goneThrough({ series, hasDropped }: ReadableShard): Millis {
   let latest = series.floor ?? Number.NEGATIVE_INFINITY;
   if (hasDropped === true)
-    series.hosts.forEach(({ series: own, floor }) => {
-      if (own.size === 0 && floor !== null && floor > latest) latest = floor;
+    series.eachFloor((host, floor) => {
+      if (floor > latest && series.seriesCount(host) === 0) latest = floor;
     });
   return latest;
 }
@@ -27,8 +27,8 @@ function goneThrough({ series, hasDropped }: ReadableShard): Millis {
 export function isKnown({ hosts, series, window }: ReadableShard, host: HostId, startMs: Millis): boolean {
   const record = hosts.get(host);
   if (record === undefined) return false;
-  if (record.forgottenIndex !== undefined || (series.hosts.get(host)?.series.size ?? 0) > 0) return true;
-  return window.hosts.has(host) && record.firstSeenMs <= startMs;
+  if (record.forgottenIndex !== undefined || series.seriesCount(host) > 0) return true;
+  return window.has(host) && record.firstSeenMs <= startMs;
 }
 
 export async function withGone<S extends ReadableShard>(

@@ -1,10 +1,10 @@
 // Reduces the rows in memory. `plan` turns a request into a job for `reduce` (core/data/compute/job.ts). It runs on the main thread, so it only
 // looks at hosts and schemas. `reduce` finds the chunks itself.
-import { BoundedMap } from '../../../core/base/bounded-map.ts';
-import { cached } from '../../../core/base/cached.ts';
-import type { Schema, SeriesDefinition } from '../../../core/data/model/frame.ts';
+import { cached, remembered } from '../../../core/base/cached.ts';
+import type { SeriesDefinition } from '../../../core/data/model/frame.ts';
 import type { HostId } from '../../../core/base/ids.ts';
-import { matchSeries } from '../../../core/data/model/names.ts';
+import { seriesKey } from '../../../core/data/model/names.ts';
+import { predicateOf } from '../../../core/data/series/predicate.ts';
 import { matchHostNames } from '../../../core/data/model/own-hosts.ts';
 import { CELL } from '../../../core/data/compute/cells.ts';
 import type { Job, Reduced } from '../../../core/data/compute/job.ts';
@@ -14,8 +14,9 @@ import type { HostTest } from '../../../core/data/compute/screen.ts';
 import type { WindowMemory } from '../../cluster/shard/window/window-budget.ts';
 import { Groups, hostKey, joinedKey, selectLabels, seriesGroupKey } from '../../../core/data/compute/groups.ts';
 import { labelsOfHost } from '../../../core/data/model/labels.ts';
-import { mapped, SLICE, type Work } from '../../../core/base/work.ts';
+import { mapped, type Work } from '../../../core/base/work.ts';
 import { type Pace, runPaced } from '../../../streams/run-work.ts';
+import { findColumns } from './columns.ts';
 import { later } from './find-series.ts';
 import type { ReadableShard } from './reader.ts';
 import { findStoredHosts, reduceStored } from './reduce-stored.ts';
@@ -23,8 +24,6 @@ import { evictedThrough, type Sources } from './sources.ts';
 
 /** For more hosts, finding their schemas would hold the event loop too long. */
 const FEW_HOSTS = 256;
-/** A fleet whose programs change has thousands of schemas. Few are in the processor's cache, so even skipping one takes about 0.5 µs. */
-const SCHEMAS_IN_SLICE = 200;
 
 type WindowedHost = readonly [HostId, ReadableShard['window']];
 
@@ -49,10 +48,9 @@ export async function reduceMemory(
   try {
     const { job, nameGroups } = await runPaced(plan(request, shards, memory, budget.numbers), pace);
     const stored = await runPaced(findStoredHosts(shards, request), pace);
-    for (const { id, shard } of stored) {
-      const number = shard.window.hosts.get(id)?.number;
-      if (number !== undefined) job.hosts[number] = -1;
-    }
+    const storedIds = new Set(stored.map(({ id }) => id));
+    for (const { window } of new Set(stored.map(({ shard }) => shard)))
+      window.eachNumber((host, number) => storedIds.has(host) && (job.hosts[number] = -1));
     const ofRows = await runPaced(nameGroups(await pool.run(job, request.inThread), isWanted), pace);
     if (stored.length === 0) return ofRows;
     const others = await runPaced(reduceStored(stored, request), pace);
@@ -100,7 +98,7 @@ function* planGroups(
   const { fn, startMs, endMs, stepMs, top } = request;
   const { hosts, few, groups: hostGroups } = describeHosts(request, shards, hostNumbers);
   const missingThroughMs = evictedThrough(shards, matchHostNames(request.hosts), request);
-  const { groups: seriesGroups, ...series } = yield* describeSeries(request, memory, schemasOf(few, request));
+  const { groups: seriesGroups, ...series } = yield* describeSeries(request, shards, memory, schemasOf(few, request));
   const steps = stepsOf(request);
   checkCells(hostGroups.count * seriesGroups.keys.length * steps);
   const { slabs, headers } = memory;
@@ -141,7 +139,7 @@ function describeHosts({ hosts: patterns, by }: ReduceRequest, shards: readonly 
   /** The hosts of a request that names only a few; otherwise null. */
   let few: WindowedHost[] | null = patterns.length === 0 ? null : [];
   for (const { window, hosts: records } of shards)
-    window.hosts.forEach(({ number }, host) => {
+    window.eachNumber((host, number) => {
       if (!isWanted(host)) return;
       if (few !== null && few.push([host, window]) > FEW_HOSTS) few = null;
       if (isByHostOnly) hosts[number] = names.push(host) - 1;
@@ -153,73 +151,26 @@ function describeHosts({ hosts: patterns, by }: ReduceRequest, shards: readonly 
 }
 
 /** Leaves out the schemas of other hosts and times. Each host has programs of its own, which would take time and count toward the limit on cells. */
-function schemasOf(hosts: readonly WindowedHost[] | null, { startMs, endMs }: ReduceRequest): Set<Schema> | null {
-  return hosts === null ? null : new Set(hosts.flatMap(([host, window]) => [...window.schemas(host, startMs, endMs)]));
-}
+const schemasOf = (hosts: readonly WindowedHost[] | null, range: ReduceRequest): number[] | null =>
+  hosts?.flatMap(([host, window]) => window.schemaNumbers(host, range)) ?? null;
 
-/** @param only null selects all schemas. */
-function* describeSeries({ metrics, by }: ReduceRequest, memory: WindowMemory, only: ReadonlySet<Schema> | null) {
-  const allSchemas = only?.size === 0 ? [] : memory.schemas;
-  const columnsOf = columnMatcher(metrics);
-  const schemas = new Int32Array(3 * allSchemas.length);
-  const columns: number[] = [];
+const keyOfSeries = remembered(seriesKey);
+
+/** @param only the numbers of the schemas that count; null for all. */
+function* describeSeries(
+  { metrics, by }: ReduceRequest,
+  shards: readonly ReadableShard[],
+  memory: WindowMemory,
+  only: readonly number[] | null,
+) {
   const groups = new Groups();
   const groupOfSeries: number[] = [];
   const numbers = new Map<string, number>();
-  for (let at = 0; at < allSchemas.length; at++) {
-    if ((at + 1) % SCHEMAS_IN_SLICE === 0) yield SLICE;
-    const schema = allSchemas[at];
-    if (schema === undefined || only?.has(schema) === false) continue;
-    const wanted = columnsOf(schema);
-    const chosen = 'next' in wanted ? yield* wanted : wanted;
-    if (chosen.length === 0) continue;
-    schemas[3 * at] = schema.series.length;
-    schemas[3 * at + 1] = columns.length / 2;
-    const known = numbers.size;
-    for (const column of chosen) {
-      const [key = '', series] = [schema.keys[column], schema.series[column]];
-      const number = cached(numbers, key, () => {
-        return groupOfSeries.push(groups.numberOf(series === undefined ? [] : seriesGroupKey(by, series))) - 1;
-      });
-      columns.push(column, number);
-    }
-    schemas[3 * at + 2] = columns.length / 2;
-    yield 10 * chosen.length + 300 * (numbers.size - known);
-  }
-  return { schemas, columns: Int32Array.from(columns), groupOfSeries: Int32Array.from(groupOfSeries), groups };
-}
-
-/** Returns work if it has not seen the schema yet. */
-type ColumnMatcher = (schema: Schema) => readonly number[] | Work<readonly number[]>;
-
-/** The built-in rules have about 40. If the rules have more than fit, each evaluation matches all schemas again. */
-const SELECTIONS_MAX = 256;
-/** Recently used selectors with their matching columns. There may be as many schemas as hosts, so matching is worth caching. */
-const selections = new BoundedMap<string, ColumnMatcher>(SELECTIONS_MAX);
-const NO_COLUMNS: readonly number[] = [];
-
-function columnMatcher(metrics: readonly string[]): ColumnMatcher {
-  return selections.recall(JSON.stringify(metrics), () => compile(metrics));
-}
-
-function compile(metrics: readonly string[]): ColumnMatcher {
-  const isWanted = matchSeries(metrics, 'metric');
-  const found = new WeakMap<Schema, readonly number[]>();
-  const units = 10 + 5 * metrics.join().length;
-  const seriesInSlice = Math.ceil(SLICE / units);
-  function* match(schema: Schema): Work<readonly number[]> {
-    const columns: number[] = [];
-    // Every rule goes through every new schema, so this loop allocates nothing.
-    for (let from = 0; from < schema.series.length; from += seriesInSlice) {
-      const to = Math.min(from + seriesInSlice, schema.series.length);
-      for (let column = from; column < to; column++)
-        if (isWanted(schema.series[column] as SeriesDefinition)) columns.push(column);
-      yield units * (to - from);
-    }
-    found.set(schema, columns.length === 0 ? NO_COLUMNS : columns);
-    return columns;
-  }
-  return (schema) => found.get(schema) ?? match(schema);
+  const numberOf = (series: SeriesDefinition) =>
+    cached(numbers, keyOfSeries(series), () => groupOfSeries.push(groups.numberOf(seriesGroupKey(by, series))) - 1);
+  const windows = only?.length === 0 ? [] : shards.map(({ window }) => window);
+  const columns = yield* findColumns(memory, { windows, wanted: predicateOf(metrics, 'metric'), only, numberOf });
+  return { ...columns, groupOfSeries: Int32Array.from(groupOfSeries), groups };
 }
 
 /** Splits the result of a job by group. With sketches, `places` must have all groups. */

@@ -23,7 +23,7 @@ export async function readRows(
 ): Promise<WindowRead> {
   if (redis === null || (shard as ReadableShard).gone?.has(query.host) === true)
     return readOwnRows(sources, shard, query);
-  if (!shard.series.hosts.has(query.host)) return readPreferringRedis(sources, redis, shard, query);
+  if (!shard.series.has(query.host)) return readPreferringRedis(sources, redis, shard, query);
   // Samples of one time arrive in several requests, so only a read of all of them could tell whether Redis has the whole row.
   const own = await readOwnRows(sources, shard, query);
   const lostMs = own.missingThroughMs;
@@ -83,13 +83,13 @@ function lacksRows({ timestamps, more }: WindowRead, { window }: ReadableShard, 
 }
 
 const floorOf = (shard: ReadableShard, host: HostId): Millis =>
-  later(shard.window.hosts.get(host)?.floor ?? null, storedFloor(shard, host)) ?? Number.NEGATIVE_INFINITY;
+  later(shard.window.floorOf(host), storedFloor(shard, host)) ?? Number.NEGATIVE_INFINITY;
 
 /** Reads files and memory. */
 function readOwnRows(sources: PacedSources, shard: ReadableShard, query: RowQuery): Promise<WindowRead> {
   const { host, startMs, endMs, metrics, maxRows } = query;
   const inMemory = async (fromMs: Millis) =>
-    shard.series.hosts.has(host)
+    shard.series.has(host)
       ? runPaced(readStoredRows(shard, { ...query, startMs: fromMs }), sources.pace)
       : shard.window.read(host, fromMs, endMs, matchSeries(metrics), maxRows);
   const floor = floorOf(shard, host);
@@ -110,7 +110,7 @@ function readOwnRows(sources: PacedSources, shard: ReadableShard, query: RowQuer
     },
     async () => {
       const read = await inMemory(startMs);
-      const goneMs = shard.series.hosts.has(host) ? null : storedFloor(shard, host);
+      const goneMs = shard.series.has(host) ? null : storedFloor(shard, host);
       return goneMs === null || goneMs < startMs ? read : { ...read, missingThroughMs: Math.min(goneMs, endMs) };
     },
   );

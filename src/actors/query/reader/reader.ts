@@ -5,6 +5,8 @@
 //   PromQL ─ samples, series, labels ────┼─ reader ──┼─ files, and the log for rows that are in no file yet
 //   aggregates, top k ─ reduce ──────────┘           └─ Redis, with `?read=redis`
 //
+// The windows, the series stores and the files have one interface (core/data/series/store.ts).
+//
 // Invariants
 //   1. A series is in a result once, and so is each of its samples, wherever they are kept.
 //   2. If a source fails, the others answer. `missingThroughMs` then says which rows the result may lack.
@@ -13,23 +15,21 @@ import type { ReduceRequest } from '../../../core/data/compute/request.ts';
 import type { HostRecord, SeriesDefinition } from '../../../core/data/model/frame.ts';
 import type { Detail } from '../../../core/data/history/detail.ts';
 import type { HostId, Millis } from '../../../core/base/ids.ts';
-import type { SeriesSelector } from '../../../core/data/prometheus/selector.ts';
+import type { Selector } from '../../../core/data/prometheus/selector.ts';
 import type { Labels, Samples } from '../../../core/data/promql/samples.ts';
 import type { SeriesGroup } from '../../../core/data/series/series-index.ts';
 import type { Pace } from '../../../streams/run-work.ts';
-import type { Shard, WindowRead } from '../../cluster/shard/shard.ts';
+import type { TimeRange } from '../../../core/data/series/store.ts';
+import type { RecordStore, Shard, WindowRead } from '../../cluster/shard/shard.ts';
 
-export interface ReadableShard extends Pick<Shard, 'id' | 'window' | 'series' | 'hosts' | 'hasDropped' | 'isStopped'> {
+export type { TimeRange };
+
+export interface ReadableShard extends Pick<Shard, 'id' | 'window' | 'hosts' | 'hasDropped' | 'isStopped'> {
+  readonly series: RecordStore;
   /** Within the reader: the targets in the files of a query's range that memory may no longer know (gone-targets.ts). */
   readonly gone?: ReadonlySet<HostId>;
   /** Their labels, if the query needs them (gone-labels.ts). */
   readonly goneLabels?: ReadonlyMap<HostId, Labels>;
-}
-
-/** Both ends are included. */
-export interface TimeRange {
-  readonly startMs: Millis;
-  readonly endMs: Millis;
 }
 
 export interface RowQuery extends TimeRange {
@@ -44,7 +44,7 @@ export interface RowQuery extends TimeRange {
 }
 
 export interface SeriesQuery extends TimeRange {
-  readonly selector: SeriesSelector;
+  readonly selector: Selector;
   /** Ends the wait for files. */
   readonly signal?: AbortSignal | undefined;
 }

@@ -5,11 +5,11 @@ import type { ReduceRequest } from '../../../core/data/compute/request.ts';
 import { SeriesCells, SLICE_SAMPLES } from '../../../core/data/compute/series-cells.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { labelsOfHost } from '../../../core/data/model/labels.ts';
-import { isGlob, parseSelector } from '../../../core/data/model/names.ts';
+import { predicateOf } from '../../../core/data/series/predicate.ts';
 import { matchHostNames } from '../../../core/data/model/own-hosts.ts';
 import type { TimesAndValues } from '../../../core/data/series/sorted-samples.ts';
 import type { Work } from '../../../core/base/work.ts';
-import { addMetrics, columnsOfMetrics, type FoundHost, foundHost, later, missingAt, partsOf } from './find-series.ts';
+import { findHosts, type FoundHost, later, missingAt, partsOf, seriesOf } from './find-series.ts';
 import { measuredOf } from './join-samples.ts';
 import type { ReadableShard } from './reader.ts';
 
@@ -17,26 +17,20 @@ import type { ReadableShard } from './reader.ts';
 export function* findStoredHosts(shards: readonly ReadableShard[], request: ReduceRequest): Work<FoundHost[]> {
   const isWanted = matchHostNames(request.hosts);
   const found: FoundHost[][] = [];
-  const names = request.metrics.map((selector) => parseSelector(selector).name);
-  const isAny = names.length === 0 || names.some(isGlob);
-  for (const shard of shards) {
-    // Most rules ask for metrics that only agents send, in rows.
-    if (!isAny && !names.some((name) => shard.series.index.metrics.has(name))) continue;
-    const hosts = [...shard.series.hosts.keys()].filter(isWanted).map((id) => foundHost(shard, id));
-    yield* addMetrics(hosts, request.metrics, request);
-    found.push(hosts.filter(({ stored }) => stored.length > 0));
-  }
+  const wanted = predicateOf(request.metrics, 'metric');
+  for (const shard of shards)
+    found.push(yield* findHosts(shard, [...shard.series.hostIds()].filter(isWanted), wanted, request, true));
   return found.flat();
 }
 
 /** The result has all hosts of a top k. @throws VedetteError INVALID_ARGUMENT if it has too many values. */
 export function* reduceStored(hosts: readonly FoundHost[], request: ReduceRequest): Work<PartialResult> {
   const cells = new SeriesCells(request);
-  const columnsOf = columnsOfMetrics(request.metrics);
   let missingThroughMs: Millis | null = null;
   for (const host of hosts) {
     const labels = host.shard.goneLabels?.get(host.id) ?? labelsOfHost(host.shard.hosts.get(host.id));
-    for (const parts of partsOf(host, request, columnsOf)) {
+    for (const series of yield* seriesOf(host)) {
+      const parts = partsOf(series, request);
       const samples = measuredOf(parts);
       if (samples.times.length === 0) yield 200;
       else yield* cells.addSamples(cells.groupOf(host.id, labels, parts.definition), lasting(samples));

@@ -2,9 +2,10 @@
 // decides its group, so all brokers agree on that, and series that come or go move no other one.
 import { limits } from '../../../core/base/limits.ts';
 import { identityHash, isInGroup, type SeriesGroup } from '../../../core/data/series/series-index.ts';
+import { definitionBytes } from '../../../core/data/model/series-codec.ts';
+import { predicateOf } from '../../../core/data/series/predicate.ts';
 import { each, type Work } from '../../../core/base/work.ts';
 import type { WindowRead } from '../../cluster/shard/shard.ts';
-import { addMetrics, foundHost } from './find-series.ts';
 import type { ReadableShard, RowQuery } from './reader.ts';
 
 export const onlyGroup = (read: WindowRead, group: SeriesGroup | undefined): WindowRead =>
@@ -14,10 +15,9 @@ export const onlyGroup = (read: WindowRead, group: SeriesGroup | undefined): Win
 
 /** The number of groups that a query needs, judged by the series in memory. */
 export function* countGroups(shard: ReadableShard, query: RowQuery): Work<number> {
-  const host = foundHost(shard, query.host);
-  if (host.inStore === undefined) return 1;
-  yield* addMetrics([host], query.metrics, query);
+  const { host, metrics, startMs, endMs } = query;
+  const stored = yield* shard.series.select({ hosts: [host], wanted: predicateOf(metrics), startMs, endMs });
   let bytes = 0;
-  yield* each(host.stored, 5, ({ indexed }) => (bytes += indexed.bytes));
+  yield* each(stored.seriesOf(host), 30, ({ definition }) => (bytes += definitionBytes(definition)));
   return Math.max(1, Math.ceil(bytes / limits.queries.labelBytesMax));
 }

@@ -3,6 +3,7 @@
 //   start ───────── files, and rows that are not stored yet ─────────┤ cut ├───────── memory ───────── end
 import { hasCode } from '../../../core/base/errors.ts';
 import type { HostId, Millis } from '../../../core/base/ids.ts';
+import type { HostRecord } from '../../../core/data/model/frame.ts';
 import { labelsOfHost } from '../../../core/data/model/labels.ts';
 import { matchHostNames } from '../../../core/data/model/own-hosts.ts';
 import { MINUTE_MS } from '../../../core/base/text/units.ts';
@@ -35,18 +36,14 @@ export function evictedThrough(
   { startMs, endMs }: TimeRange,
 ): Millis | null {
   let evicted: Millis | null = null;
-  // Unlike a loop over the entries, this allocates nothing for each host.
-  for (const hosts of shards.flatMap(({ window, series }) => [window.hosts, series.hosts]))
-    hosts.forEach(({ floor }, host) => {
-      if (floor !== null && startMs <= floor && isWanted(host))
-        evicted = Math.max(evicted ?? 0, Math.min(floor, endMs));
-    });
-  for (const shard of shards)
-    for (const host of shard.gone ?? []) {
-      const floor = storedFloor(shard, host);
-      if (floor !== null && startMs <= floor && isWanted(host))
-        evicted = Math.max(evicted ?? 0, Math.min(floor, endMs));
-    }
+  function note(host: HostId, floor: Millis): void {
+    if (startMs <= floor && isWanted(host)) evicted = Math.max(evicted ?? 0, Math.min(floor, endMs));
+  }
+  for (const shard of shards) {
+    shard.window.eachFloor(note);
+    shard.series.eachFloor(note);
+    for (const host of shard.gone ?? []) note(host, goneFloor(shard, host) ?? Number.NEGATIVE_INFINITY);
+  }
   return evicted;
 }
 
@@ -54,7 +51,7 @@ export function evictedThrough(
 export function evictionMark(shards: readonly ReadableShard[]): number {
   let sum = 0;
   for (const { window, series } of shards)
-    for (const hosts of [window.hosts, series.hosts]) hosts.forEach(({ floor }) => (sum += (floor ?? 0) % 2 ** 32));
+    for (const store of [window, series]) store.eachFloor((_, floor) => (sum += floor >>> 0));
   return sum;
 }
 
@@ -72,10 +69,18 @@ export async function despiteEviction<Result extends { readonly missingThroughMs
   return files?.hasAll(ids, startMs, endMs) === true ? read() : result;
 }
 
+/** For a target that only the files know: the time up to which it may have samples. Null for all other hosts. */
+export const goneFloor = ({ series, gone }: ReadableShard, host: HostId): Millis | null =>
+  gone?.has(host) === true && !series.has(host) ? series.floor : null;
+
 /** The time up to which samples of other programs for this host may have left memory; null if none have. */
-export function storedFloor({ series, gone }: ReadableShard, host: HostId): Millis | null {
-  const stored = series.hosts.get(host);
-  return stored === undefined && gone?.has(host) === true ? series.floor : (stored?.floor ?? null);
+export const storedFloor = (shard: ReadableShard, host: HostId): Millis | null =>
+  goneFloor(shard, host) ?? shard.series.floorOf(host);
+
+export function hostsInMemory({ window, series }: ReadableShard): HostId[] {
+  const hosts = [...window.hostIds()];
+  for (const host of series.hostIds()) if (!window.has(host)) hosts.push(host);
+  return hosts;
 }
 
 /** The cut is the first minute boundary after all requested rows that have left memory. */
@@ -100,20 +105,28 @@ export async function filesOrMemory<Result>(
   }
 }
 
-/** The matching hosts and targets, without deleted ones. */
+/** The hosts and targets that may have samples in the files of a shard, without deleted ones. */
+export function storedHostIds({ hosts, series, gone = new Set() }: ReadableShard): HostId[] {
+  const found: HostId[] = [];
+  for (const { host, state } of hosts.values()) if (state !== 'retired') found.push(host);
+  for (const host of new Set([...series.hostIds(), ...gone])) if (!hosts.has(host)) found.push(host);
+  return found;
+}
+
+/** Older samples belong to a host of the same name that was deleted. */
+export const sinceOf = (record: HostRecord | undefined): Millis =>
+  record?.forgottenIndex === undefined ? 0 : record.firstSeenMs;
+
+/** Those that match, with their labels. */
 export function storedHosts(shards: readonly ReadableShard[], patterns: readonly string[]): StoredHost[] {
   const isWanted = matchHostNames(patterns);
-  return shards.flatMap(({ hosts, series, gone = [], goneLabels }) => {
-    const found: StoredHost[] = [];
-    for (const { host, state, labels, jobs, forgottenIndex, firstSeenMs } of hosts.values())
-      if (state !== 'retired' && isWanted(host))
-        found.push({
-          host,
-          labels: labelsOfHost({ labels, jobs }),
-          sinceMs: forgottenIndex === undefined ? 0 : firstSeenMs,
-        });
-    for (const host of new Set([...series.hosts.keys(), ...gone]))
-      if (!hosts.has(host) && isWanted(host)) found.push({ host, labels: goneLabels?.get(host) ?? {}, sinceMs: 0 });
-    return found;
-  });
+  return shards.flatMap((shard) =>
+    storedHostIds(shard)
+      .filter(isWanted)
+      .map((host) => {
+        const record = shard.hosts.get(host);
+        const labels = record === undefined ? (shard.goneLabels?.get(host) ?? {}) : labelsOfHost(record);
+        return { host, labels, sinceMs: sinceOf(record) };
+      }),
+  );
 }

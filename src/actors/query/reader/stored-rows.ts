@@ -1,15 +1,15 @@
 // Rows of a host that is in the series store. A row is the measured samples of one time, so series with times of their own give many rows
 // that are nearly empty.
-import { cached } from '../../../core/base/cached.ts';
+import { cached, remembered } from '../../../core/base/cached.ts';
 import type { HostId, Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { matchSeries, seriesKey } from '../../../core/data/model/names.ts';
-import { isInGroup } from '../../../core/data/series/series-index.ts';
+import { predicateOf, type SeriesPredicate } from '../../../core/data/series/predicate.ts';
+import { identityHash, isInGroup } from '../../../core/data/series/series-index.ts';
 import { each, type Work } from '../../../core/base/work.ts';
-import type { StoredSeries } from '../../cluster/shard/series/series-store.ts';
+import type { MemorySeries } from '../../../core/data/series/store.ts';
 import type { WindowColumn, WindowRead } from '../../cluster/shard/shard.ts';
-import { addMetrics, type ColumnsOf, columnsOfMetrics, type FoundHost, foundHost } from './find-series.ts';
-import { missingAt, partsOf } from './find-series.ts';
+import { findHosts, type FoundSeries, missingAt, missingNow, partsOf, seriesOf } from './find-series.ts';
 import { measuredOf } from './join-samples.ts';
 import type { ReadableShard, RowQuery, TimeRange } from './reader.ts';
 
@@ -18,18 +18,17 @@ const ALL_TIMES: TimeRange = { startMs: Number.NEGATIVE_INFINITY, endMs: Number.
 /** Like `HotWindow.read`, for the window and the store together. It gives no more rows than fit into one response, but at least one. */
 export function* readStoredRows(shard: ReadableShard, query: RowQuery): Work<WindowRead> {
   const { startMs, endMs, metrics, maxRows } = query;
-  const host = foundHost(shard, query.host);
-  const { group } = query;
-  yield* addMetrics([host], metrics, query, group && (({ hash }) => isInGroup(hash, group)));
-  if (host.stored.length === 0) {
-    const read = shard.window.read(host.id, startMs, endMs, matchSeries(metrics), maxRows);
-    return { ...read, missingThroughMs: missingAt(host, query) };
+  const [host] = yield* findHosts(shard, [query.host], predicateFor(query), query, true);
+  if (host === undefined) {
+    const read = shard.window.read(query.host, startMs, endMs, matchSeries(metrics), maxRows);
+    return { ...read, missingThroughMs: missingNow(shard, query.host, query) };
   }
-  const columnsOf = columnsOfMetrics(metrics);
-  const { timestamps, more } = yield* firstTimes(host, query, columnsOf);
+  const all = yield* seriesOf(host);
+  const { timestamps, more } = yield* firstTimes(all, query);
   const rowOf = new Map(Array.from(timestamps, (time, row) => [time, row]));
   const columns = new Map<string, WindowColumn>();
-  for (const parts of partsOf(host, { startMs, endMs: timestamps.at(-1) ?? startMs - 1 }, columnsOf)) {
+  for (const series of all) {
+    const parts = partsOf(series, { startMs, endMs: timestamps.at(-1) ?? startMs - 1 });
     const { times, values } = measuredOf(parts);
     if (times.length > 0) {
       const column = cached(columns, seriesKey(parts.definition), () => ({
@@ -46,11 +45,20 @@ export function* readStoredRows(shard: ReadableShard, query: RowQuery): Work<Win
   return { timestamps, columns: [...columns.values()], more, missingThroughMs: missingAt(host, query) };
 }
 
+function predicateFor({ metrics, group }: RowQuery): SeriesPredicate {
+  const wanted = predicateOf(metrics);
+  if (group === undefined) return wanted;
+  const hasSeries: SeriesPredicate['hasSeries'] = (series) => isInGroup(hashOf(series), group) && wanted.hasSeries(series);
+  return { ...wanted, hasSeries };
+}
+
+/** Each page of each group goes through all series of the host. */
+const hashOf = remembered(identityHash);
+
 /** The times of the rows of one page. Each series that is read can only make the page shorter, so the later ones are read only up to its end. */
 function* firstTimes(
-  host: FoundHost,
+  all: readonly FoundSeries[],
   { startMs, endMs, maxRows }: RowQuery,
-  columnsOf: ColumnsOf,
 ): Work<Pick<WindowRead, 'timestamps' | 'more'>> {
   const range = { startMs, endMs };
   let seen = new Set<Millis>();
@@ -74,8 +82,8 @@ function* firstTimes(
   }
 
   let shortenAt = 256;
-  for (const parts of partsOf(host, range, columnsOf)) {
-    const times = measuredOf(parts).times.subarray(0, maxRows + 1);
+  for (const series of all) {
+    const times = measuredOf(partsOf(series, range)).times.subarray(0, maxRows + 1);
     if (times[0] !== undefined) begins.push(times[0]);
     for (const time of times) if (time <= range.endMs) seen.add(time);
     if (seen.size + begins.length > shortenAt) {
@@ -89,20 +97,20 @@ function* firstTimes(
 
 /** The time of the newest row that has one of these series. A stale marker or NaN makes no row. */
 export function* newestRowOf(shard: ReadableShard, id: HostId, metrics: readonly string[]): Work<Millis | undefined> {
-  const host = foundHost(shard, id);
   const rowMs = shard.window.newest(id);
-  if (host.inStore === undefined) return rowMs;
-  yield* addMetrics([host], metrics, ALL_TIMES);
+  if (!shard.series.has(id)) return rowMs;
+  const stored = yield* shard.series.select({ hosts: [id], wanted: predicateOf(metrics), ...ALL_TIMES });
   const hasSeries =
     rowMs !== undefined && shard.window.read(id, rowMs, rowMs, matchSeries(metrics), 1).columns.length > 0;
   let newest = hasSeries ? rowMs : Number.NEGATIVE_INFINITY;
-  const lastFrom = (series: StoredSeries, startMs: Millis) =>
-    measuredIn(host, series, { startMs, endMs: series.newest }).times.at(-1);
-  yield* each(host.stored, 100, (series) => {
-    if (series.newest > newest) newest = lastFrom(series, series.newest) ?? lastFrom(series, newest) ?? newest;
+  yield* each(stored.seriesOf(id), 100, (series) => {
+    if (series.newestMs > newest) newest = lastFrom(series, series.newestMs) ?? lastFrom(series, newest) ?? newest;
   });
-  return Number.isFinite(newest) ? newest : Math.max(rowMs ?? newest, host.inStore.floor ?? host.inStore.newest);
+  if (Number.isFinite(newest)) return newest;
+  return Math.max(rowMs ?? newest, stored.floorOf(id) ?? shard.series.newest(id) ?? newest);
 }
 
-const measuredIn = ({ store }: FoundHost, series: StoredSeries, { startMs, endMs }: TimeRange) =>
-  measuredOf({ definition: series.indexed.definition, rows: null, stored: store.samples(series, startMs, endMs) });
+function lastFrom(series: MemorySeries, startMs: Millis): Millis | undefined {
+  const stored = series.read({ startMs, endMs: series.newestMs });
+  return measuredOf({ definition: series.definition, rows: null, stored }).times.at(-1);
+}

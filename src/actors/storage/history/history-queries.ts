@@ -6,8 +6,7 @@ import type { HostEntry } from '../../../core/data/history/host-entries.ts';
 import type { FoundSamples, FoundSeries, Selection, TooMany } from '../../../core/data/history/found-series.ts';
 import type { ShardId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
-import { matchSeries } from '../../../core/data/model/names.ts';
-import { labelsOf } from '../../../core/data/prometheus/selector.ts';
+import { predicateOf } from '../../../core/data/series/predicate.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
 import { createQueryQueue } from '../../../streams/concurrency.ts';
 import { createPace, type Pace, runPaced } from '../../../streams/run-work.ts';
@@ -93,8 +92,7 @@ export function createHistoryQueries({ store, histories, ...ports }: HistoryQuer
   function recentSeries(shards: readonly ShardId[], query: Selection, pace: Pace, read?: typeof unstoredRows) {
     const { selector, startMs, endMs } = query;
     const hosts = new Set(query.hosts.map(({ host }) => host));
-    const isWanted: Unstored['isWanted'] = (series) => selector.series(labelsOf(series));
-    return recentRows(shards, { hosts, startMs, endMs, isWanted, matchers: selector.matchers }, pace, read);
+    return recentRows(shards, { hosts, startMs, endMs, wanted: selector }, pace, read);
   }
 
   return {
@@ -102,12 +100,12 @@ export function createHistoryQueries({ store, histories, ...ports }: HistoryQuer
       queueQuery(async (pace) => {
         const { startMs, metrics } = query.request;
         const hosts = new Set(query.hosts.map(({ host }) => host));
-        const selection = { hosts, startMs, endMs: query.beforeMs - 1, isWanted: matchSeries(metrics) };
+        const selection = { hosts, startMs, endMs: query.beforeMs - 1, wanted: predicateOf(metrics) };
         return store.reduce({ ...query, recent: await recentRows(query.shards, selection, pace) }, pace);
       }),
     read: (query) =>
       queueQuery(async (pace) => {
-        const selection = { ...query, hosts: new Set([query.host]), isWanted: matchSeries(query.metrics) };
+        const selection = { ...query, hosts: new Set([query.host]), wanted: predicateOf(query.metrics) };
         return store.read({ ...query, recent: await recentRows([query.shard], selection, pace) }, pace);
       }),
     samples: (query, signal) =>

@@ -82,9 +82,9 @@ async function selectFromLog(
   selection: Unstored,
   pace: Pace,
 ): Promise<HostEntry[]> {
-  const { hosts, startMs, endMs, isWanted } = selection;
+  const { hosts, startMs, endMs, wanted } = selection;
   // Sending all series to the child process would block this one for seconds if many parts are waiting.
-  const select = createEntryFilter(isWanted);
+  const select = createEntryFilter(wanted.hasSeries);
   const found: HostEntry[] = [];
   for (const part of parts) {
     const next = rowsOfPart(shard, part);

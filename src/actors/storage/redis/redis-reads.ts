@@ -126,7 +126,7 @@ export function createRedisReads({ self, redis, writers, clock }: RedisReadsPort
       remove: (id) => results.remove(id),
     },
     async rows(shard, host, { startMs, endMs }, wanted, maxRows) {
-      const series = shard.series.hosts.get(host)?.series.size ?? 0;
+      const series = shard.series.seriesCount(host);
       if (series > readSeriesMax) return null;
       const limit = Math.min(readSecondsMax, Math.floor(readValuesMax / series));
       if (primary.state !== 'ready' || hasRowsToHide(shard, host) || !(await isWritten(shard))) return null;

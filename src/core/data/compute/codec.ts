@@ -53,6 +53,7 @@ export function encodeRequest({ request, shards, readFrom }: PartRequest): Uint8
     rest: top?.rest ?? false,
     screen: request.screen ?? null,
     inThread: request.inThread ?? null,
+    onlyNames: request.onlyNames ?? null,
   }).finish();
 }
 
@@ -65,7 +66,7 @@ export function decodeRequest(bytes: Uint8Array): PartRequest {
   const range = { startMs, endMs, stepMs: stepMs === 0 ? null : stepMs };
   const hints = { ...screenFrom(message.screen), ...(message.inThread && { inThread: true }) };
   return {
-    request: { fn, metrics, hosts, labels, by, ...range, top, ...hints },
+    request: { fn, metrics, hosts, labels, by, ...range, top, ...hints, ...(message.onlyNames && { onlyNames: true }) },
     shards,
     readFrom: READ_FROM[message.readFrom] ?? 'confirmed',
   };

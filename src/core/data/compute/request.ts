@@ -27,6 +27,8 @@ export interface ReduceRequest {
   readonly screen?: Screen | undefined;
   /** Compute it in a thread of the pool, however small it is. Every part of a top k has this, also a part without `top`. */
   readonly inThread?: boolean;
+  /** Only the keys of the groups are needed, so no sample is read. It requires `by: ['metric']` or `['series']`, and no steps or labels. */
+  readonly onlyNames?: boolean;
 }
 
 type Range = Pick<ReduceRequest, 'startMs' | 'endMs' | 'stepMs'>;
@@ -78,6 +80,9 @@ export function checkRequest(request: ReduceRequest): void {
   ] as const)
     if (length > labelsMax) throw invalidArgument(field, `there are ${length} labels; the limit is ${labelsMax}`);
   if (new Set(by).size < by.length) throw invalidArgument('by', `${by.join(', ')} contains a name twice`);
+  const isList = ['metric', 'series'].includes(by.join()) && stepMs === null && Object.keys(request.labels).length === 0;
+  if (request.onlyNames === true && !isList)
+    throw invalidArgument('by', 'a list of names is grouped by metric or by series, and has no steps or labels');
   if (top === null) return;
   if (!Number.isInteger(top.k) || top.k < 1 || top.k > topMax)
     throw invalidArgument('k', `k is ${top.k}; it must be a whole number from 1 to ${topMax}`);

@@ -2,7 +2,8 @@
 import type { Chunk } from '../blocks/format.ts';
 import type { SeriesDefinition } from '../model/frame.ts';
 import type { HostId, Millis } from '../../base/ids.ts';
-import type { SeriesSelector } from '../prometheus/selector.ts';
+import type { SeriesPredicate } from '../series/predicate.ts';
+import type { Texts } from '../series/texts.ts';
 import type { TimesAndValues } from '../series/sorted-samples.ts';
 import type { Work } from '../../base/work.ts';
 import type { Detail } from './detail.ts';
@@ -17,7 +18,7 @@ export interface SelectedHost {
 export interface Selection {
   /** Only the series of these hosts are selected. */
   readonly hosts: readonly SelectedHost[];
-  readonly selector: Pick<SeriesSelector, 'matchers' | 'metric' | 'series'>;
+  readonly selector: SeriesPredicate;
   /** Both inclusive. */
   readonly startMs: Millis;
   readonly endMs: Millis;
@@ -25,8 +26,8 @@ export interface Selection {
 }
 
 export interface SeriesSelection extends Selection {
-  /** If set, the answer has no series, but `texts`: their values of this label, or for null the names of their labels. */
-  readonly label?: string | null | undefined;
+  /** If set, the answer has no series. What they contribute is added to this list instead. */
+  readonly texts?: Texts | undefined;
 }
 
 export interface SampleSelection extends Selection {
@@ -50,8 +51,6 @@ export interface FoundSeries {
   readonly kind: 'found';
   /** In no order. A host has each `identityOf` once. */
   readonly series: readonly { readonly host: HostId; readonly definition: SeriesDefinition }[];
-  /** See `SeriesSelection.label`. */
-  readonly texts?: readonly string[];
   /** Samples up to this time may be missing, because their files have expired or are damaged. Null if none are. */
   readonly missingThroughMs: Millis | null;
 }
@@ -78,6 +77,8 @@ export interface FiledSeries {
 
 export interface FoundSamples {
   readonly kind: 'found';
+  /** In the order of their batches. */
+  readonly hosts: readonly HostId[];
   /** An estimate of the samples in the range. */
   readonly sampleCount: number;
   /** Each batch has series of one host, and the batches of a host come one after another. Can be iterated once. */

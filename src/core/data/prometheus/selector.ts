@@ -1,7 +1,6 @@
 // Splits the matchers of a selector into those for hosts and those for their series.
 import { remembered } from '../../base/cached.ts';
-import type { Schema, SeriesDefinition } from '../model/frame.ts';
-import { hash32 } from '../../base/hash.ts';
+import type { SeriesDefinition } from '../model/frame.ts';
 import { DERIVED_FROM_IN_PROMQL } from '../host-figures/derived.ts';
 import { formerHostId, hostIdFrom, mayBeFormerId, NO_HOST } from '../../base/instances.ts';
 import { labelOf, seriesKey } from '../model/names.ts';
@@ -9,21 +8,22 @@ import { instanceOf, labelsInPromql, nameInPromql } from './series.ts';
 import { compileMatchers, resolved } from '../promql/matchers.ts';
 import type { Labels } from '../promql/samples.ts';
 import type { Matcher } from '../promql/syntax.ts';
+import type { SeriesPredicate } from '../series/predicate.ts';
 import { finish, mapped, SLICE, type Work } from '../../base/work.ts';
 
-export interface SeriesSelector {
-  readonly matchers: readonly Matcher[];
-  /** These two cannot pause, so call `learnHosts` and `learnSchema` first. They are then slow only for what has arrived since. */
-  hosts(host: string): boolean;
-  /** The matching columns of a schema. */
-  columnsOf(schema: Schema): readonly number[];
-  /** @param name stands for the label `__name__`. */
-  series(labels: Labels, name?: string): Work<boolean>;
-  /** False if no series of this metric matches. */
-  metric(name: string): Work<boolean>;
+/** The hosts and the series that a query wants. */
+export interface Selector extends SeriesPredicate {
+  /** It cannot pause, so call `learnHosts` first. It is then slow only for hosts that have arrived since. */
+  readonly hosts: (host: string) => boolean;
   /** @returns the hosts that match. */
   learnHosts<Host extends string>(hosts: readonly Host[]): Work<readonly Host[]>;
-  learnSchema(schema: Schema): Work<readonly number[]>;
+}
+
+export interface SeriesSelector extends Selector {
+  /** For a series that no store has, such as `up`. @param labels with `__name__`. */
+  series(labels: Labels): Work<boolean>;
+  /** False if no series of this metric matches. */
+  metric(name: string): Work<boolean>;
 }
 
 /** A selector sees derived series only if it names their label. */
@@ -52,17 +52,6 @@ function compileHostName({ op, value }: Matcher): (host: string) => boolean {
   return (host) => (host !== NO_HOST && isNamed(host)) === (op === '=');
 }
 
-/** A large fleet has tens of thousands of schemas, and most selectors name a metric that has few columns in each, or none. */
-const nameHashes = new WeakMap<Schema, Uint16Array>();
-const hashOfName = (name: string): number => hash32(name) & 0xffff;
-const nameHashOf = remembered((series: SeriesDefinition): number => hashOfName(labelsOf(series)['__name__'] ?? ''));
-
-function* hashNames(schema: Schema): Work<Uint16Array> {
-  const hashes = new Uint16Array(yield* mapped(schema.series, 20, nameHashOf));
-  nameHashes.set(schema, hashes);
-  return hashes;
-}
-
 export function* selectSeries(matchers: readonly Matcher[]): Work<SeriesSelector> {
   const ofHosts = matchers.filter(({ label }) => label === 'instance');
   const names = yield* mapped(ofHosts.filter(namesHost), 100, compileHostName);
@@ -80,9 +69,6 @@ export function* selectSeries(matchers: readonly Matcher[]): Work<SeriesSelector
     const answer = matchesName(named);
     return typeof answer === 'boolean' ? answer && matchesOthers(labels) : slowly(labels, named);
   };
-  const columnsCache = new WeakMap<Schema, readonly number[]>();
-  const exactName = matchers.find(({ label, op }) => label === '__name__' && op === '=')?.value;
-  const nameHash = exactName === undefined ? null : hashOfName(exactName);
   const units = 20 + 5 * matchers.length;
 
   /** The indexes of the items that match. */
@@ -101,33 +87,21 @@ export function* selectSeries(matchers: readonly Matcher[]): Work<SeriesSelector
     return found;
   }
 
-  function* matchColumns(schema: Schema): Work<readonly number[]> {
-    if (nameHash === null) return yield* filter(schema.series, (series) => matchesSeries(labelsOf(series)));
-    const hashes = nameHashes.get(schema) ?? (yield* hashNames(schema));
-    const columns: number[] = [];
-    for (let at = hashes.indexOf(nameHash); at >= 0; at = hashes.indexOf(nameHash, at + 1)) columns.push(at);
-    if (columns.length === 0) return columns;
-    const found = yield* filter(columns, (at) => matchesSeries(labelsOf(schema.series[at] as SeriesDefinition)));
-    return found.map((at) => columns[at] as number);
-  }
-
-  function* learnSchema(schema: Schema): Work<readonly number[]> {
-    const columns = columnsCache.get(schema) ?? (yield* matchColumns(schema));
-    columnsCache.set(schema, columns);
-    yield 50;
-    return columns;
-  }
-
   return {
+    key: JSON.stringify(matchers),
     matchers,
+    metrics: null,
+    units,
+    hasMetric: ({ name }) => matchesName({ __name__: name }),
+    hasSeries: (definition, inPromql) =>
+      inPromql === undefined ? matchesSeries(labelsOf(definition)) : matchesSeries(inPromql.labels, { __name__: inPromql.name }),
     hosts(host) {
       const answer = ofHosts.length === 0 || matchesHost(host);
       return typeof answer === 'boolean' ? answer : finish(answer);
     },
-    columnsOf: (schema) => columnsCache.get(schema) ?? finish(learnSchema(schema)),
-    *series(labels, name) {
+    *series(labels) {
       yield units;
-      return yield* resolved(matchesSeries(labels, name === undefined ? labels : { __name__: name }));
+      return yield* resolved(matchesSeries(labels));
     },
     metric: (name) => resolved(matchesName({ __name__: name })),
     *learnHosts(hosts) {
@@ -135,7 +109,6 @@ export function* selectSeries(matchers: readonly Matcher[]): Work<SeriesSelector
       const found = new Set(yield* filter(hosts, matchesHost));
       return hosts.filter((_, at) => found.has(at));
     },
-    learnSchema,
   };
 }
 

@@ -11,10 +11,12 @@ import { identityOf } from '../prometheus/selector.ts';
 import { labelsInPromql, nameInPromql } from '../prometheus/series.ts';
 import type { Labels } from '../promql/samples.ts';
 import { isBoundLabel } from '../promql/bound-labels.ts';
-import type { Matcher } from '../promql/syntax.ts';
+import { isGlob } from '../model/names.ts';
+import { SLICE, type Work } from '../../base/work.ts';
 import { definitionBytes } from '../model/series-codec.ts';
 import { isShared, sharedText } from '../../base/text/shared-text.ts';
 import { DefinitionMap } from './definition-map.ts';
+import type { SeriesPredicate } from './predicate.ts';
 
 /** Estimates of the heap for a definition with its places in the index and the cache of schemas, and for each of its labels. */
 const DEFINITION_BYTES = 340;
@@ -94,6 +96,12 @@ const pairsOf = ({ name, labels }: Indexed<unknown>): (readonly [string, string]
 
 const hasSeries = ({ series }: Indexed<unknown>): boolean => series.length > 0;
 
+interface Candidates<Series> {
+  readonly lists: Iterable<Iterable<Indexed<Series>>>;
+  /** True if each list has the definitions of one metric. */
+  readonly areMetrics: boolean;
+}
+
 export class SeriesIndex<Series> {
   /** Another unit or kind makes another series only if it changes the name. */
   readonly #byIdentity = new DefinitionMap<Indexed<Series>>(({ definition }) => definition, nameInPromql);
@@ -161,17 +169,57 @@ export class SeriesIndex<Series> {
   }
 
   /**
-   * The definitions that may match: the shortest list that a matcher with `=` gives, or all. The caller tests each, because a regular
-   * expression may take long enough to need pauses.
+   * Visits the definitions that a predicate wants. It tests only those of the wanted metrics, or those that have a wanted label if they are fewer.
+   * @param visit returns its units of work, or the work itself.
+   * @param among the definitions of one host, if only these are needed. They are tested instead if they are fewer.
    */
-  candidates(matchers: readonly Matcher[]): readonly Indexed<Series>[] {
-    let shortest: readonly Indexed<Series>[] | null = null;
+  *visit(
+    wanted: SeriesPredicate,
+    visit: (indexed: Indexed<Series>) => number | Work<void>,
+    among?: ReadonlyMap<Indexed<Series>, unknown>,
+  ): Work<void> {
+    const { lists, areMetrics } = this.#candidates(wanted, among);
+    let units = 0;
+    for (const list of lists) {
+      // A list of names loses its interest in a metric as soon as it has the name. So the metric is tested again after each visit.
+      let testsMetric = areMetrics;
+      for (const indexed of list) {
+        if ((units += wanted.units) >= SLICE) {
+          yield units;
+          units = 0;
+        }
+        const ofMetric = !testsMetric || wanted.hasMetric({ metric: indexed.definition.metric, name: indexed.name });
+        if (!(typeof ofMetric === 'boolean' ? ofMetric : yield* ofMetric)) break;
+        testsMetric = false;
+        const answer = wanted.hasSeries(indexed.definition, indexed);
+        if (!(typeof answer === 'boolean' ? answer : yield* answer)) continue;
+        const work = visit(indexed);
+        if (typeof work === 'number') units += work;
+        else yield* work;
+        testsMetric = areMetrics;
+      }
+    }
+    yield units;
+  }
+
+  #candidates({ matchers, metrics }: SeriesPredicate, among?: ReadonlyMap<Indexed<Series>, unknown>): Candidates<Series> {
+    const isNamed = metrics !== null && metrics.length > 0 && !metrics.some(isGlob);
+    const named = isNamed ? Array.from(new Set(metrics), (metric) => this.#byMetric.get(metric) ?? []) : null;
+    const all = metrics === null ? this.#postings.get('__name__') : this.#byMetric;
+    let best: Candidates<Series> = { lists: named ?? all?.values() ?? [], areMetrics: true };
+    let count = named?.reduce((sum, { length }) => sum + length, 0) ?? this.size;
     for (const { label, op, value } of matchers) {
       if (op !== '=' || value === '' || label === 'instance' || isBoundLabel(label)) continue;
       const list = this.#postings.get(label)?.get(value) ?? [];
-      if (shortest === null || list.length < shortest.length) shortest = list;
+      if (list.length > count) continue;
+      best = { lists: [list], areMetrics: label === '__name__' };
+      count = list.length;
     }
-    return shortest ?? this.#all;
+    return among !== undefined && among.size < count ? { lists: [among.keys()], areMetrics: false } : best;
+  }
+
+  get all(): readonly Indexed<Series>[] {
+    return this.#all;
   }
 
   /** The definitions of each metric, by its name in rows. That may differ from its name in PromQL. */

@@ -303,7 +303,7 @@ test('hosts share definitions, and a deleted host takes only its own series alon
   const { memory, store, add, read, pods } = open();
   add('one', schemaWith('a', 'b'), START, [1, 2]);
   add('two', schemaWith('b'), START, [3]);
-  const [shared, ...others] = store.index.candidates([{ label: 'pod', op: '=', value: 'b' }]);
+  const [shared, ...others] = store.index.postings.get('pod')?.get('b') ?? [];
   assert.equal([shared?.series.map(({ host }) => host.id), others], [['one', 'two'], []]);
 
   store.forget('one' as HostId);

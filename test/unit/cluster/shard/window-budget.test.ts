@@ -12,6 +12,7 @@ import { merge } from '../../../../src/core/data/compute/partial.ts';
 import { reduce } from '../../../../src/core/data/compute/reduce.ts';
 import type { ReduceRequest } from '../../../../src/core/data/compute/request.ts';
 import type { HostId } from '../../../../src/core/base/ids.ts';
+import { predicateOf } from '../../../../src/core/data/series/predicate.ts';
 import { finish } from '../../../../src/core/base/work.ts';
 import { series } from '../../../support/fake-shard.ts';
 import { emptyStore, hostRows } from '../../../support/rows.ts';
@@ -35,7 +36,7 @@ const sumUntil = (endMs: number): ReduceRequest => ({
 /** The sum of all samples by host, computed from the windows' rows. */
 function sumsOf(windows: readonly WritableWindow[], endMs: number): Record<string, number> {
   const sums = windows.flatMap((window) =>
-    [...window.hosts.keys()].map((host) => {
+    [...window.hostIds()].map((host) => {
       const { columns } = window.read(host, 0, endMs, () => true, 1e6);
       return [
         host,
@@ -127,6 +128,8 @@ test('memory stays within the limit plus a few slabs when windows are replaced a
 const MEMORY = 100 * SLAB;
 const T0 = 1_798_000_000_000;
 const H0 = 'h0' as HostId;
+const H1 = 'h1' as HostId;
+const RANGE = { startMs: T0 + 5_500, endMs: T0 + 400_000 };
 /** One series for each way to pack a column. */
 const SHAPES: readonly ((second: number) => number)[] = [
   (second) => ((second * 7_919) % 1_000) / 100,
@@ -169,15 +172,15 @@ function brokerWith(limit: () => number) {
   return { budget, window, report, jobOf, rowsOf };
 }
 
-test('the schemas of a host whose series change with each row count against the limit', () => {
+test('the schemas of a host whose series change with each row, and their index, count against the limit', () => {
   const { budget, window } = brokerWith(() => MEMORY);
   for (let second = 0; second < 4_000; second++) {
     const schema = schemaOf([...AGENT.series, series(`program${second}`)]);
     const values = schema.series.map(() => 1);
     window.add(hostRows(H0, schema, [T0 + 1_000 * second], values));
   }
-  const kept = budget.read(0, Number.MAX_SAFE_INTEGER).schemas.filter(Boolean).length;
-  assert.ok(kept > 500 && budget.used + kept * 24 * AGENT.series.length <= MEMORY, `${kept} schemas`);
+  const kept = window.schemas(H0, 0, Number.MAX_SAFE_INTEGER).size;
+  assert.ok(kept > 200 && budget.used + kept * (38 * AGENT.series.length + 500) <= MEMORY, `${kept} schemas`);
 });
 
 test('a host that returns to a schema keeps one copy of it in memory', () => {
@@ -207,14 +210,10 @@ test('when memory is short, packed rows give the same answers as plain ones', ()
   assert.ok(ample.budget.used > 2 * MEMORY && short.budget.used <= MEMORY);
   assert.is(short.window.bytes, short.budget.used);
   const answers = ({ window, rowsOf, jobOf }: typeof short) => ({
-    rows: [...window.hosts.keys()].map(rowsOf),
-    series: window.series(
-      'h1' as HostId,
-      T0 + 5_500,
-      T0 + 400_000,
-      () => [0, 3, 4],
-      ({ metric }) => metric,
-    ),
+    rows: [...window.hostIds()].map(rowsOf),
+    series: finish(window.select({ hosts: [H1], wanted: predicateOf(['s0', 's3', 's4']), ...RANGE }))
+      .seriesOf(H1)
+      .map((one) => one.read(RANGE)),
     values: [T0 + 9_000, T0 + 10_001, T0 + 10_000].map((time) =>
       AGENT.keys.map((key) => window.valuesAt('h1' as HostId, time)?.(key)),
     ),

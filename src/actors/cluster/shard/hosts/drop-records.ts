@@ -26,7 +26,7 @@ export interface RecordDropper {
 export interface RecordDropperPorts {
   readonly table: Pick<HostTable, 'records' | 'hasDropped'>;
   readonly series: () => SeriesStore;
-  readonly window: Pick<HotWindow, 'hosts'>;
+  readonly window: Pick<HotWindow, 'has'>;
   /** All samples before this time are in files. */
   readonly inFilesBeforeMs: () => Millis;
   /** The hosts in the shard's files; null while some files are missing or cannot be read. */
@@ -44,7 +44,7 @@ export function createRecordDropper(ports: RecordDropperPorts): RecordDropper {
   function isGone(record: HostRecord): boolean {
     const { host, kind, state, stateSinceMs = 0, forgottenIndex } = record;
     if (state !== 'removed' && state !== 'unseen' && !(state === 'offline' && kind === 'target')) return false;
-    if (forgottenIndex !== undefined || hasAgentLabels(record) || window.hosts.has(host)) return false;
+    if (forgottenIndex !== undefined || hasAgentLabels(record) || window.has(host)) return false;
     if (clock.now() - stateSinceMs < limits.queries.removedListedMs) return false;
     const stored = ports.series().hosts.get(host);
     return stored === undefined || stored.hasLeft(ports.inFilesBeforeMs());

@@ -33,7 +33,7 @@ export class SeriesCounts {
     const { series: store, window, stampMs } = shard;
     yield* each(store.hosts.values(), LABELS_UNITS, ({ id, activeSeries }) => this.#addHost(id, activeSeries));
     yield* each(
-      store.index.candidates([]),
+      store.index.all,
       ({ series }) => LABELS_UNITS + 3 * series.length,
       ({ name, labels, series }) => {
         const active = series.filter(({ isActive }) => isActive);
@@ -43,7 +43,7 @@ export class SeriesCounts {
       },
     );
     const hostsBySchema = new Map<Schema, number>();
-    yield* each(window.hosts.keys(), LABELS_UNITS, (host) => {
+    yield* each(window.hostIds(), LABELS_UNITS, (host) => {
       const newest = window.newest(host);
       if (newest === undefined || newest < stampMs - limits.series.idleMs) return;
       this.addTimes(newest, newest);

@@ -13,6 +13,11 @@ import { definitionHeapMax } from '../../../../core/data/series/definition-pool.
 import { STALE, timeAt } from '../../../../core/data/series/sample-record.ts';
 import { type Indexed, SeriesIndex } from '../../../../core/data/series/series-index.ts';
 import type { TimesAndValues } from '../../../../core/data/series/sorted-samples.ts';
+import type { SelectedInMemory, StoreQuery } from '../../../../core/data/series/store.ts';
+import type { Texts } from '../../../../core/data/series/texts.ts';
+import type { Work } from '../../../../core/base/work.ts';
+import type { RecordStore } from '../shard.ts';
+import { listSeries, selectSeries } from './select-series.ts';
 import { isImpossible } from '../../../../core/base/trusted-time.ts';
 import { type ChainSlots, SampleChain } from './sample-chain.ts';
 import type { SeriesLimits, SeriesUse } from './series-limits.ts';
@@ -56,9 +61,8 @@ export class SeriesHost {
   }
 }
 
-export class SeriesStore {
+export class SeriesStore implements RecordStore {
   readonly index = new SeriesIndex<StoredSeries>();
-  /** The floor of all hosts that are not in memory; null until one has left it altogether. A new host may be one of them. */
   floor: Millis | null = null;
   readonly #hosts = new Map<HostId, SeriesHost>();
   readonly #memory: SeriesMemory;
@@ -77,6 +81,42 @@ export class SeriesStore {
 
   get hosts(): ReadonlyMap<HostId, SeriesHost> {
     return this.#hosts;
+  }
+
+  select(query: StoreQuery): Work<SelectedInMemory> {
+    return selectSeries(this, query);
+  }
+
+  list(query: StoreQuery, texts: Texts): Work<void> {
+    return listSeries(this, query, texts);
+  }
+
+  hostIds(): Iterable<HostId> {
+    return this.#hosts.keys();
+  }
+
+  has(id: HostId, definition?: SeriesDefinition): boolean {
+    const host = this.#hosts.get(id);
+    if (host === undefined || definition === undefined) return host !== undefined;
+    const indexed = this.index.find(definition);
+    return indexed !== undefined && host.series.has(indexed);
+  }
+
+  seriesCount(id: HostId): number {
+    return this.#hosts.get(id)?.series.size ?? 0;
+  }
+
+  newest(id: HostId): Millis | undefined {
+    const newest = this.#hosts.get(id)?.newest;
+    return newest === Number.NEGATIVE_INFINITY ? undefined : newest;
+  }
+
+  floorOf(id: HostId): Millis | null {
+    return this.#hosts.get(id)?.floor ?? null;
+  }
+
+  eachFloor(visit: (host: HostId, floor: Millis) => void): void {
+    this.#hosts.forEach(({ floor }, id) => floor === null || visit(id, floor));
   }
 
   /** The figures that the limits on series apply to. */

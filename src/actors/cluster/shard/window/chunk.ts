@@ -3,11 +3,15 @@ import { PackedChunks } from '../../../../core/data/compute/packed-chunk.ts';
 import { CHUNK_ROWS, chunkLength, Slab } from '../../../../core/data/compute/slab.ts';
 import type { Schema } from '../../../../core/data/model/frame.ts';
 import type { Millis } from '../../../../core/base/ids.ts';
+import type { TimeRange } from '../../../../core/data/series/store.ts';
+import type { SchemaIndex } from './schema-index.ts';
 
 /** A host's window. */
 export interface ChunkOwner {
   /** Identifies the host in shared memory. */
   readonly number: number;
+  /** That of the host's shard. */
+  readonly index: SchemaIndex;
   /** In the order in which they were started. */
   readonly chunks: readonly Chunk[];
   /** The budget has packed a chunk of the owner, which has changed its size by this much. */
@@ -57,6 +61,8 @@ const PACKED_OVERHEAD_BYTES = 200;
 export class Chunk {
   readonly owner: ChunkOwner;
   readonly schema: Schema;
+  /** Identifies the schema in shared memory. */
+  readonly schemaNumber: number;
   slab: SlabInUse;
   header: number;
   rows = 0;
@@ -76,6 +82,7 @@ export class Chunk {
   constructor(owner: ChunkOwner, schema: Schema, schemaNumber: number, slab: SlabInUse) {
     this.owner = owner;
     this.schema = schema;
+    this.schemaNumber = schemaNumber;
     this.slab = slab;
     this.numbers = slab.numbers;
     this.begin = slab.end;
@@ -106,6 +113,11 @@ export class Chunk {
     return this.last;
   }
 
+  /** True if its first row is not after the range, and its last one not before it. */
+  overlaps({ startMs, endMs }: TimeRange): boolean {
+    return this.last >= startMs && this.first <= endMs;
+  }
+
   /** A packed chunk is fast only if its values are read series by series. */
   value(series: number, row: number): number {
     if (this.packed !== null) return this.packed.values(this.begin, series, this.rows)[row] ?? Number.NaN;
@@ -121,13 +133,12 @@ export class Chunk {
 
   /** Moves the rows to a slab with room for `packedLengthMax`. The plain rows stay as they are, for the queries that are reading them. */
   packInto(slab: SlabInUse): void {
-    const schemaNumber = this.slab.schema(this.header);
     this.length = slab.packed.write(slab.end, this.numbers, this.begin, this.schema.series.length, this.rows);
     this.slab = slab;
     this.numbers = slab.numbers;
     this.packed = slab.packed;
     this.begin = slab.end;
-    this.header = slab.allocate(this.length, this.owner.number, schemaNumber);
+    this.header = slab.allocate(this.length, this.owner.number, this.schemaNumber);
     this.publish();
   }
 

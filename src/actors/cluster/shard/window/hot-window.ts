@@ -11,11 +11,13 @@
 import type { HostRows, Schema, SeriesDefinition } from '../../../../core/data/model/frame.ts';
 import type { HostId, Millis } from '../../../../core/base/ids.ts';
 import { pack, unpack } from '../../../../core/data/model/series-codec.ts';
+import type { TimeRange } from '../../../../core/data/series/store.ts';
 import { limits } from '../../../../core/base/limits.ts';
 import { isImpossible } from '../../../../core/base/trusted-time.ts';
 import type { HotWindow, WindowColumn, WindowRead } from '../shard.ts';
 import type { Chunk, ChunkOwner } from './chunk.ts';
-import { readSeries, schemasIn } from './read-series.ts';
+import type { SchemaIndex } from './schema-index.ts';
+import { listSeries, selectSeries } from './select-series.ts';
 import type { WindowBudget } from './window-budget.ts';
 
 /** Rows can be added only to this many of a host's newest chunks. */
@@ -34,6 +36,10 @@ class HostWindow implements ChunkOwner {
     this.contents = contents;
   }
 
+  get index(): SchemaIndex {
+    return this.contents.index;
+  }
+
   resized(bytes: number): void {
     this.contents.bytes += bytes;
   }
@@ -48,9 +54,10 @@ class HostWindow implements ChunkOwner {
 
 interface Contents {
   readonly hosts: Map<HostId, HostWindow>;
+  readonly index: SchemaIndex;
   bytes: number;
 }
-const emptyContents = (): Contents => ({ hosts: new Map(), bytes: 0 });
+const emptyContents = (budget: WindowBudget): Contents => ({ hosts: new Map(), index: budget.createIndex(), bytes: 0 });
 
 /** The rows of one host at the time of a snapshot. */
 export interface CapturedHost {
@@ -90,7 +97,7 @@ export const columnOf = ({ keys }: Schema, key: string, likely: number): number 
   keys[likely] === key ? likely : keys.indexOf(key);
 
 export function createHotWindow(budget: WindowBudget): WritableWindow {
-  let contents = emptyContents();
+  let contents = emptyContents(budget);
 
   function hostOf(host: HostId): HostWindow {
     let window = contents.hosts.get(host);
@@ -112,9 +119,7 @@ export function createHotWindow(budget: WindowBudget): WritableWindow {
     get bytes() {
       return contents.bytes;
     },
-    get hosts() {
-      return contents.hosts;
-    },
+    ...forQueries(() => contents),
     add({ host, schema, timestamps, packed }) {
       const window = hostOf(host);
       const values = unpack(packed);
@@ -146,19 +151,6 @@ export function createHotWindow(budget: WindowBudget): WritableWindow {
         }
         return Number.NaN;
       };
-    },
-    read(host, startMs, endMs, wanted, maxRows) {
-      const window = contents.hosts.get(host);
-      if (window === undefined)
-        return { timestamps: new Float64Array(0), columns: [], more: false, missingThroughMs: null };
-      return readRows(window, startMs, endMs, wanted, maxRows);
-    },
-    series: (host, startMs, endMs, columnsOf, identityOf) =>
-      readSeries(contents.hosts.get(host)?.chunks ?? [], startMs, endMs, columnsOf, identityOf),
-    schemas: (host, startMs, endMs) => schemasIn(contents.hosts.get(host)?.chunks ?? [], startMs, endMs),
-    newest(host) {
-      const newest = contents.hosts.get(host)?.newest;
-      return newest === undefined || newest === Number.NEGATIVE_INFINITY ? undefined : newest;
     },
     forget(host) {
       const window = contents.hosts.get(host);
@@ -203,13 +195,41 @@ export function createHotWindow(budget: WindowBudget): WritableWindow {
       const before = contents;
       contents = other.removeAll();
       before.bytes = 0;
+      before.index.close();
       budget.drop(before.hosts.values());
     },
     removeAll() {
       const all = contents;
-      contents = emptyContents();
+      contents = emptyContents(budget);
       return all;
     },
+  };
+}
+
+function forQueries(current: () => Contents): Omit<HotWindow, 'bytes'> {
+  const chunksIn = (host: HostId, range: TimeRange) =>
+    current().hosts.get(host)?.chunks.filter((chunk) => chunk.overlaps(range)) ?? [];
+  return {
+    select: (query) => selectSeries(current, query),
+    list: (query, texts) => listSeries(current(), query, texts),
+    hostIds: () => current().hosts.keys(),
+    has: (host) => current().hosts.has(host),
+    newest(host) {
+      const newest = current().hosts.get(host)?.newest;
+      return newest === Number.NEGATIVE_INFINITY ? undefined : newest;
+    },
+    floorOf: (host) => current().hosts.get(host)?.floor ?? null,
+    eachFloor: (visit) => current().hosts.forEach(({ floor }, host) => floor === null || visit(host, floor)),
+    read(host, startMs, endMs, wanted, maxRows) {
+      const window = current().hosts.get(host);
+      if (window === undefined)
+        return { timestamps: new Float64Array(0), columns: [], more: false, missingThroughMs: null };
+      return readRows(window, startMs, endMs, wanted, maxRows);
+    },
+    schemas: (host, startMs, endMs) => new Set(chunksIn(host, { startMs, endMs }).map(({ schema }) => schema)),
+    eachNumber: (visit) => current().hosts.forEach(({ number }, host) => visit(host, number)),
+    schemaNumbers: (host, range) => chunksIn(host, range).map(({ schemaNumber }) => schemaNumber),
+    places: (wanted, visit) => current().index.visit(wanted, visit),
   };
 }
 

@@ -8,8 +8,8 @@
 //   1. Chunks are packed and evicted in the order of their allocation, whichever shard they belong to. So packed chunks are older than plain
 //      ones, and slabs become empty in the order in which they were filled. Dropping a host or a whole window leaves holes; if these add
 //      up, older chunks leave early.
-//   2. Rows that a query may be reading are not overwritten. Slabs and host numbers are reused only when every query that started before
-//      they were freed has ended.
+//   2. Rows that a query may be reading are not overwritten. Slabs, and the numbers of hosts and schemas, are reused only when every query
+//      that started before they were freed has ended.
 import { packedLengthMax } from '../../../../core/data/compute/packed-chunk.ts';
 import { CHUNK_ROWS, chunkLength } from '../../../../core/data/compute/slab.ts';
 import type { Schema } from '../../../../core/data/model/frame.ts';
@@ -17,6 +17,7 @@ import type { Millis } from '../../../../core/base/ids.ts';
 import { HOUR_MS, MINUTE_MS } from '../../../../core/base/text/units.ts';
 import type { Work } from '../../../../core/base/work.ts';
 import { Chunk, type ChunkOwner, SlabInUse } from './chunk.ts';
+import { SchemaIndex } from './schema-index.ts';
 import { createActiveReads } from '../active-reads.ts';
 
 const SLAB_BYTES = 4 * 1024 * 1024;
@@ -50,8 +51,8 @@ export interface WindowMemory {
   readonly slabs: readonly SharedArrayBuffer[];
   /** For each slab, the first header to read and the end of the headers. */
   readonly headers: Int32Array;
-  /** Indexed by schema number. */
-  readonly schemas: readonly (Schema | undefined)[];
+  /** The number of series in each schema, by its number. Only the entries of the schemas in these slabs stay as they are. */
+  readonly widths: readonly number[];
   /** Ends the read. */
   readonly release: () => void;
 }
@@ -67,6 +68,8 @@ export interface WindowBudget {
   packOutside(startMs: Millis, endMs: Millis): Work<void>;
   /** Frees all chunks of these hosts, and their numbers. */
   drop(hosts: Iterable<{ readonly number: number; readonly chunks: readonly Chunk[] }>): void;
+  /** An index for a window. Its memory counts toward the limit until it is closed. */
+  createIndex(): SchemaIndex;
   /** Allocates a host number. */
   allocateNumber(): number;
   /** All host numbers are below this number. */
@@ -82,16 +85,17 @@ interface KnownSchema {
 
 /** The schemas that chunks use, with their numbers. */
 class ChunkSchemas {
-  readonly byNumber: (KnownSchema | undefined)[] = [];
+  readonly widths: number[] = [];
+  /** With the indexes of the windows. */
   bytes = 0;
   readonly #byHash = new Map<string, KnownSchema>();
+  readonly #freeNumbers: number[] = [];
 
   use(schema: Schema): KnownSchema {
     let known = this.#byHash.get(schema.hash);
     if (known === undefined) {
-      const free = this.byNumber.indexOf(undefined);
-      known = { schema, number: free < 0 ? this.byNumber.length : free, chunks: 0 };
-      this.byNumber[known.number] = known;
+      known = { schema, number: this.#freeNumbers.pop() ?? this.widths.length, chunks: 0 };
+      this.widths[known.number] = schema.series.length;
       this.#byHash.set(schema.hash, known);
       this.bytes += schemaBytesOf(schema);
     }
@@ -103,7 +107,7 @@ class ChunkSchemas {
     const known = this.#byHash.get(schema.hash);
     if (known === undefined || --known.chunks > 0) return;
     this.#byHash.delete(schema.hash);
-    this.byNumber[known.number] = undefined;
+    this.#freeNumbers.push(known.number);
     this.bytes -= schemaBytesOf(schema);
   }
 }
@@ -189,7 +193,11 @@ export function createWindowBudget(limit: () => number, slabSize = SLAB_BYTES): 
   function free(chunk: Chunk): void {
     chunk.isFreed = true;
     if (chunk.captures > 0) chunk.keepCopy();
-    schemas.release(chunk.schema);
+    const { owner, schema, schemaNumber } = chunk;
+    activeReads.afterCurrentReads(() => {
+      owner.index.release(schemaNumber);
+      schemas.release(schema);
+    });
     leaveSlab(tierOf(chunk), chunk);
   }
 
@@ -235,9 +243,11 @@ export function createWindowBudget(limit: () => number, slabSize = SLAB_BYTES): 
     get numbers() {
       return numbers;
     },
+    createIndex: () => new SchemaIndex((bytes) => (schemas.bytes += bytes)),
     allocateNumber: () => freeNumbers.pop() ?? numbers++,
     begin(owner, schema, time) {
       const entry = schemas.use(schema);
+      owner.index.hold(entry.schema, entry.number);
       // The caller may have another copy of the schema. Chunks share the one that counts against the limit.
       const chunk = new Chunk(owner, entry.schema, entry.number, slabFor(plain, chunkLength(schema.series.length)));
       plain.push(chunk);
@@ -275,7 +285,7 @@ export function createWindowBudget(limit: () => number, slabSize = SLAB_BYTES): 
       return {
         slabs: found.map(({ memory }) => memory),
         headers: Int32Array.from(found.flatMap(({ head: first, headers }) => [first, headers])),
-        schemas: schemas.byNumber.map((entry) => entry?.schema),
+        widths: schemas.widths,
         release: activeReads.begin(),
       };
     },

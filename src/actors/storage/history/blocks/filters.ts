@@ -1,13 +1,12 @@
 // Turns the selectors of queries into filters for blocks, and applies them to the samples that are in no block yet.
 import type { StoredMetric } from '../../../../core/data/blocks/stored-definitions.ts';
 import { cached } from '../../../../core/base/cached.ts';
-import type { SelectedHost, Selection } from '../../../../core/data/history/found-series.ts';
+import type { SelectedHost } from '../../../../core/data/history/found-series.ts';
 import type { HostEntry } from '../../../../core/data/history/host-entries.ts';
 import { recentRuns } from '../../../../core/data/history/recent-runs.ts';
 import type { RunDefinition } from '../../../../core/data/history/series-runs.ts';
 import type { Millis } from '../../../../core/base/ids.ts';
-import { matchNames, matchSeries, parseSelector } from '../../../../core/data/model/names.ts';
-import { labelsOf } from '../../../../core/data/prometheus/selector.ts';
+import { predicateOf, type SeriesPredicate } from '../../../../core/data/series/predicate.ts';
 import { isBoundLabel } from '../../../../core/data/promql/bound-labels.ts';
 import { resolved } from '../../../../core/data/promql/matchers.ts';
 import { between, overlaid } from '../../../../core/data/series/sorted-samples.ts';
@@ -19,10 +18,11 @@ type Tests = Pick<SeriesFilter, 'metric' | 'series' | 'needles'>;
 /** A query remembers this many answers. Beyond that, few definitions come twice. */
 const REMEMBERED_MAX = 50_000;
 
-function remembering<Key>(test: (key: Key) => Work<boolean>): (key: Key) => boolean | Work<boolean> {
+function remembering<Key>(units: number, test: (key: Key) => boolean | Work<boolean>): (key: Key) => boolean | Work<boolean> {
   const answers = new Map<Key, boolean>();
   function* learn(key: Key): Work<boolean> {
-    const answer = yield* test(key);
+    const answer = yield* resolved(test(key));
+    yield units;
     if (answers.size < REMEMBERED_MAX) answers.set(key, answer);
     return answer;
   }
@@ -35,17 +35,17 @@ export function filterOf(tests: Tests, hosts: readonly SelectedHost[], startMs: 
 }
 
 /** A query asks each shard with the same selector. */
-const testsOfSelectors = new WeakMap<Selection['selector'], Tests>();
+const testsOfSelectors = new WeakMap<SeriesPredicate, Tests>();
 
-export const promqlTests = (selector: Selection['selector']): Tests => cached(testsOfSelectors, selector, compile);
+export const promqlTests = (selector: SeriesPredicate): Tests => cached(testsOfSelectors, selector, compile);
 
-function compile(selector: Selection['selector']): Tests {
+function compile(selector: SeriesPredicate): Tests {
   const equal = selector.matchers.filter(({ op }) => op === '=');
   const name = equal.find(({ label }) => label === '__name__')?.value;
-  const ofMetric = remembering((metric: StoredMetric) => selector.metric(metric.name));
+  const ofMetric = remembering<StoredMetric>(selector.units, selector.hasMetric);
   return {
     metric: (metric) => (name === undefined || metric.name === name) && ofMetric(metric),
-    series: remembering(({ series }: RunDefinition) => selector.series(labelsOf(series))),
+    series: remembering(selector.units, ({ series }: RunDefinition) => selector.hasSeries(series)),
     // PromQL may have another name for a label, but it has the same value, unless it joins several with `;`.
     needles: equal
       .filter(
@@ -58,21 +58,7 @@ function compile(selector: Selection['selector']): Tests {
 }
 
 /** @param metrics series selectors (core/data/model/names.ts). @param field for errors. */
-export function metricTests(metrics: readonly string[], field?: string): Tests {
-  const isWanted = matchSeries(metrics, field);
-  const isNamed = matchNames(metrics.map((selector) => parseSelector(selector, field).name));
-  const units = 10 + 5 * metrics.join().length;
-  return {
-    metric: remembering(function* ({ metric }: StoredMetric) {
-      yield units;
-      return isNamed(metric);
-    }),
-    series: remembering(function* ({ series }: RunDefinition) {
-      yield units;
-      return isWanted(series);
-    }),
-  };
-}
+export const metricTests = (metrics: readonly string[], field?: string): Tests => compile(predicateOf(metrics, field));
 
 /** Adds the wanted samples of these entries to the series of the table. @param entries in the order of the log. */
 export function* addRecent(table: SeriesTable, entries: readonly HostEntry[], filter: SeriesFilter): Work<void> {

@@ -1,9 +1,9 @@
 // Lists the series in blocks, or the names or values of their labels. It reads only indexes.
 import type { SeriesDefinition } from '../../../../core/data/model/frame.ts';
 import type { FoundSeries, TooMany } from '../../../../core/data/history/found-series.ts';
+import { cached } from '../../../../core/base/cached.ts';
 import type { HostId, Millis } from '../../../../core/base/ids.ts';
-import { labelsOf, labelTexts } from '../../../../core/data/prometheus/selector.ts';
-import { instanceOf } from '../../../../core/data/prometheus/series.ts';
+import { Texts } from '../../../../core/data/series/texts.ts';
 import { each, mapped } from '../../../../core/base/work.ts';
 import { runPaced } from '../../../../streams/run-work.ts';
 import type { HistorySeries } from '../history-store.ts';
@@ -17,14 +17,13 @@ export async function listSeries(
   shards: readonly ShardBlocks[],
   query: HistorySeries,
 ): Promise<FoundSeries | TooMany> {
-  const { label, seriesMax } = query;
+  const { texts = null, seriesMax } = query;
   const filter = filterOf(promqlTests(query.selector), query.hosts, query.startMs, query.endMs);
   const table = new SeriesTable();
-  const texts = label === undefined ? null : new Texts(label);
   await runPaced(addRecent(table, query.recent, filter), read.pace);
   if (texts !== null)
     await runPaced(
-      each(table.all, 30, ({ host, definition }) => texts.add(host, definition.series)),
+      each(table.all, 30, ({ host, definition }) => add(texts, host, definition.series)),
       read.pace,
     );
   const isFull = () => (texts?.found.size ?? table.all.length) > seriesMax;
@@ -38,7 +37,7 @@ export async function listSeries(
   }
   if (isFull()) return { kind: 'tooMany', of: 'series' };
   const missingThroughMs = latest(...shards.map((shard) => shard.missingThroughMs()));
-  if (texts !== null) return { kind: 'found', series: [], texts: [...texts.found], missingThroughMs };
+  if (texts !== null) return { kind: 'found', series: [], missingThroughMs };
   const series = await runPaced(
     mapped(table.all, 10, ({ host, definition }) => ({ host, definition: definition.series })),
     read.pace,
@@ -46,23 +45,14 @@ export async function listSeries(
   return { kind: 'found', series, missingThroughMs };
 }
 
-class Texts {
-  readonly label: string | null;
-  readonly found = new Set<string>();
-  readonly hosts = new Set<HostId>();
-  readonly #seen = new WeakSet<SeriesDefinition>();
+/** The definitions that each list has got. Most come once for each host and block. */
+const seen = new WeakMap<Texts, WeakSet<SeriesDefinition>>();
 
-  constructor(label: string | null) {
-    this.label = label;
-  }
-
-  add(host: HostId, series: SeriesDefinition): void {
-    if (!this.hosts.has(host)) for (const text of labelTexts(instanceOf(host), this.label)) this.found.add(text);
-    this.hosts.add(host);
-    if (this.#seen.has(series)) return;
-    this.#seen.add(series);
-    for (const text of labelTexts(labelsOf(series), this.label)) this.found.add(text);
-  }
+function add(texts: Texts, host: HostId, series: SeriesDefinition): void {
+  texts.addHost(host);
+  const added = cached(seen, texts, () => new WeakSet());
+  if (!added.has(series)) texts.addSeries(series);
+  added.add(series);
 }
 
 interface Listing {
@@ -73,12 +63,10 @@ interface Listing {
 
 /** Most blocks add nothing to the hosts and metrics of those before them, so their pages are not read. */
 async function addTexts({ read, filter }: Listing, block: TimedBlock, texts: Texts): Promise<void> {
-  const { label, found } = texts;
-  const scan = (narrowed: SeriesFilter) => read.scan(block, narrowed, (host, { series }) => texts.add(host, series));
-  if (label === '__name__')
-    return scan({ ...filter, metric: (metric) => !found.has(metric.name) && filter.metric(metric) });
-  if (label !== 'instance') return scan(filter);
-  const isOpen = (host: HostId) => !texts.hosts.has(host);
+  const scan = (narrowed: SeriesFilter) => read.scan(block, narrowed, (host, { series }) => add(texts, host, series));
+  if (texts.listed !== 'instance')
+    return scan({ ...filter, metric: (metric) => texts.lacksMetric(metric) && filter.metric(metric) });
+  const isOpen = (host: HostId) => texts.lacksHost(host);
   const directory = await read.directory(block);
   const isDone = () => directory?.hosts.every((host) => !isOpen(host) || filter.sinceOf(host) === undefined) === true;
   if (isDone()) return;
@@ -109,7 +97,7 @@ async function addWholeBlocks(listing: Listing, blocks: readonly TimedBlock[], t
   const { sinceOf, startMs, endMs } = EVERYTHING;
   const allTimes = { ...listing, filter: { ...filter, sinceOf, startMs, endMs } };
   for (const block of cut) {
-    const all = new Texts(texts.label);
+    const all = new Texts(texts.listed);
     await addKept(allTimes, [block], all);
     const isKnown = all.found.size <= texts.found.size && [...all.found].every((text) => texts.found.has(text));
     if (!isKnown) rest.push(block);
@@ -120,12 +108,12 @@ async function addWholeBlocks(listing: Listing, blocks: readonly TimedBlock[], t
 /** A shard gets a new block every hour. So the texts of each single block are kept, too, if finding them takes all its pages. */
 async function addKept(listing: Listing, blocks: readonly TimedBlock[], texts: Texts): Promise<void> {
   const { read, query } = listing;
-  const { label } = texts;
-  const key = JSON.stringify([label, query.selector.matchers]) + blocks.map(({ path }) => path).join();
+  const { listed } = texts;
+  const key = JSON.stringify([listed, query.selector.key]) + blocks.map(({ path }) => path).join();
   let kept = read.cache.texts.get(key);
   if (kept === undefined) {
-    const own = new Texts(label);
-    const keepsEach = blocks.length > 1 && label !== 'instance' && label !== '__name__';
+    const own = new Texts(listed);
+    const keepsEach = blocks.length > 1 && listed !== 'instance' && listed !== '__name__';
     const isFull = () => own.found.size > query.seriesMax;
     for (const block of blocks) {
       if (isFull()) break;

@@ -75,6 +75,7 @@ export async function selectSamples(
   if (longest > samplesMax) return { kind: 'tooMany', of: 'samples' };
   return {
     kind: 'found',
+    hosts: [...new Set(all.map(({ host }) => host))],
     sampleCount,
     batches: batchesOf(read, reader, readings),
     missingThroughMs: () => latest(expiredMs === null ? null : Math.min(expiredMs, endMs), shard.missingThroughMs()),

@@ -1,0 +1,96 @@
+// The index of a window, while the programs of its hosts change and rows leave memory.
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { schemaOf } from '../../../../src/actors/cluster/shard/schemas.ts';
+import { SchemaIndex } from '../../../../src/actors/cluster/shard/window/schema-index.ts';
+import { createHotWindow, type WritableWindow } from '../../../../src/actors/cluster/shard/window/hot-window.ts';
+import { createWindowBudget } from '../../../../src/actors/cluster/shard/window/window-budget.ts';
+import type { HostId } from '../../../../src/core/base/ids.ts';
+import { finish } from '../../../../src/core/base/work.ts';
+import { matchSeries, seriesKey } from '../../../../src/core/data/model/names.ts';
+import { predicateOf, type SeriesPredicate } from '../../../../src/core/data/series/predicate.ts';
+import { Texts } from '../../../../src/core/data/series/texts.ts';
+import { series } from '../../../support/fake-shard.ts';
+import { fc } from '../../../support/fast-check.ts';
+import { hostRows } from '../../../support/rows.ts';
+
+const test = suite('schema index');
+const ALWAYS = { startMs: 0, endMs: Number.MAX_SAFE_INTEGER };
+const HOSTS = ['a', 'b', 'c'] as HostId[];
+const withPrograms = (names: readonly string[]) =>
+  schemaOf([series('cpu'), ...names.map((name) => series('program', { name }))]);
+
+/** Each value says which series it belongs to. */
+function addRow(window: WritableWindow, host: string, programs: readonly string[], time: number) {
+  const schema = withPrograms(programs);
+  const values = schema.series.map(({ labels }) => 1_000 * time + Number(labels['name'] ?? 999));
+  window.add(hostRows(host, schema, [time], values));
+}
+
+function selected(window: WritableWindow, host: HostId, selector: string) {
+  const found = finish(window.select({ hosts: HOSTS, wanted: predicateOf([selector]), ...ALWAYS }));
+  return Object.fromEntries(found.seriesOf(host).map((one) => [seriesKey(one.definition), [...one.read(ALWAYS).values]]));
+}
+
+function inRows(window: WritableWindow, host: HostId, selector: string) {
+  const { columns } = window.read(host, ALWAYS.startMs, ALWAYS.endMs, matchSeries([selector]), 1e6);
+  return Object.fromEntries(columns.map((one) => [seriesKey(one.series), [...one.values].filter(Number.isFinite)]));
+}
+
+test('the index finds what the rows have, while schemas come and go', () => {
+  const host = fc.constantFrom(...HOSTS);
+  const step = fc.oneof(
+    { weight: 20, arbitrary: fc.record({ host, programs: fc.shuffledSubarray(['1', '2', '3', '4', '5', '6']) }) },
+    { weight: 1, arbitrary: fc.record({ host, programs: fc.constant(null) }) },
+  );
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
+      const window = createHotWindow(createWindowBudget(() => 24_000, 8_192));
+      for (const [time, { host, programs }] of steps.entries())
+        if (programs === null) window.forget(host);
+        else addRow(window, host, programs, time + 1);
+      for (const selector of ['*', 'cpu', 'program{name=3}'])
+        for (const one of HOSTS) assert.equal(selected(window, one, selector), inRows(window, one, selector));
+      const names = new Texts('name');
+      finish(window.list({ hosts: HOSTS.slice(1), wanted: predicateOf([]), ...ALWAYS }, names));
+      const keys = HOSTS.slice(1).flatMap((one) => Object.keys(inRows(window, one, 'program')));
+      assert.equal([...names.found].map((name) => `program{name=${name}}`).sort(), [...new Set(keys)].sort());
+    }),
+    { numRuns: 100 },
+  );
+});
+
+test('a query tests only the definitions of its metric, and a list of metrics only one of each', () => {
+  const window = createHotWindow(createWindowBudget(() => 1e9));
+  for (let time = 1; time <= 500; time++) addRow(window, 'a', [`${time}`], time);
+  let tests = 0;
+  const counting = (wanted: SeriesPredicate) => ({ ...wanted, hasSeries: () => ++tests > 0 });
+  finish(window.select({ hosts: HOSTS, wanted: counting(predicateOf(['cpu', 'absent'])), ...ALWAYS }));
+  assert.is(tests, 1);
+  const metrics = new Texts({ by: 'metric' });
+  finish(window.list({ hosts: HOSTS, wanted: counting(predicateOf(['*'])), ...ALWAYS }, metrics));
+  assert.equal([[...metrics.found], tests], [['cpu', 'program'], 3]);
+});
+
+test('a list has only the names of the asked time', () => {
+  const window = createHotWindow(createWindowBudget(() => 1e9));
+  for (const time of [1, 2, 3]) addRow(window, 'a', [`${time}`], time);
+  const names = new Texts('name');
+  finish(window.list({ hosts: HOSTS, wanted: predicateOf([]), startMs: 2, endMs: 2 }, names));
+  assert.equal([...names.found], ['2']);
+});
+
+test('the index gives all its memory back', () => {
+  let bytes = 0;
+  const index = new SchemaIndex((change) => (bytes += change));
+  for (let number = 0; number < 100; number++) index.hold(withPrograms([`${number}`]), number);
+  assert.ok(bytes > 100 * 500, `${bytes} bytes`);
+  for (let number = 0; number < 100; number++) index.release(number);
+  assert.is(bytes, 0);
+  index.hold(withPrograms(['1']), 0);
+  index.close();
+  index.release(0);
+  assert.is(bytes, 0);
+});
+
+test.run();
