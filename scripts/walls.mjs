@@ -239,7 +239,11 @@ function checkLines(file, text) {
     [file !== EVICTION_FILE, EVICTION, () => `use BoundedMap of ${EVICTION_FILE} to limit a map`],
     [isPure, IO_GLOBALS, (found) => `law 1: ${found} does I/O; use events and effects instead`],
     [isIn(file, QUERY_FOLDERS), WINDOW, (found) => `law 6: use actors/query/reader/reader.ts instead of ${found}`],
-    [isIn(file, STORE_READERS), STORE_MAPS, (found) => `use the methods in src/core/data/series/store.ts instead of ${found}`],
+    [
+      isIn(file, STORE_READERS),
+      STORE_MAPS,
+      (found) => `use the methods in src/core/data/series/store.ts instead of ${found}`,
+    ],
     [isMachine, PROMISES, (found) => `law 1: machines must not use promises (${found})`],
     [isMachine, LIVE_ACTORS, (found) => `law 1: machines must not use ${found}`],
   ];

@@ -4,6 +4,8 @@ import { BehaviorSubject, Subject } from 'rxjs';
 import type { RaftGroup, RaftStatus } from '../../src/actors/cluster/raft/raft-group.ts';
 import { createProcCollector } from '../../src/actors/agent/proc-collector.ts';
 import { SeriesMemory } from '../../src/actors/cluster/shard/series/series-memory.ts';
+import { createHotWindow } from '../../src/actors/cluster/shard/window/hot-window.ts';
+import { createWindowBudget } from '../../src/actors/cluster/shard/window/window-budget.ts';
 import { SeriesStore } from '../../src/actors/cluster/shard/series/series-store.ts';
 import { schemaOf } from '../../src/actors/cluster/shard/schemas.ts';
 import type { Shard } from '../../src/actors/cluster/shard/shard.ts';
@@ -95,14 +97,7 @@ export function createEndlessShard(
     raft: { id: shardGroup(id), status, statusChanges: new BehaviorSubject(status) } as unknown as RaftGroup,
     changes: { mark: () => 0, changedFromMs: () => Number.NEGATIVE_INFINITY },
     series: new SeriesStore(new SeriesMemory(() => 0)),
-    window: {
-      bytes: 0,
-      hosts: new Map(),
-      read: unsupported,
-      series: unsupported,
-      schemas: unsupported,
-      newest: () => startMs,
-    },
+    window: { ...createHotWindow(createWindowBudget(() => 0)), newest: () => startMs },
     hosts: new Map(records),
     applied: new Subject(),
     restored: new Subject(),

@@ -1,5 +1,6 @@
 // level: full
 // A broker keeps the indexes of blocks, and the labels that it has found in them. No answer may depend on what it has kept.
+import { Texts } from '../../../src/core/data/series/texts.ts';
 import { strict as assert } from 'node:assert';
 import { suite } from 'uvu';
 import type { HistorySeries, HistoryStore } from '../../../src/actors/storage/history/history-store.ts';

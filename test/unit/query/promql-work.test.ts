@@ -23,6 +23,11 @@ const { evaluate } = await import('../../../src/core/data/promql/evaluate.ts');
 const { compileMatchers, resolved } = await import('../../../src/core/data/promql/matchers.ts');
 const { parseQuery } = await import('../../../src/core/data/promql/parse.ts');
 const { selectSteps } = await import('../../../src/core/data/promql/select.ts');
+const { schemaOf } = await import('../../../src/actors/cluster/shard/schemas.ts');
+const { createHotWindow } = await import('../../../src/actors/cluster/shard/window/hot-window.ts');
+const { createWindowBudget } = await import('../../../src/actors/cluster/shard/window/window-budget.ts');
+const { series } = await import('../../support/fake-shard.ts');
+const { emptyStore, hostRows } = await import('../../support/rows.ts');
 const { SLICE } = await import('../../../src/core/base/work.ts');
 
 const test = suite('the work between two pauses of a query');
@@ -115,16 +120,16 @@ test('a large answer pauses while it is encoded', () => {
   check('encoding', encodeResult({ value: { type: 'vector', series }, warnings: [] }, range, series.length));
 });
 
-test('an aggregate pauses between schemas, also if they lack its metric or belong to other hosts', () => {
-  const series = [{ metric: 'load', labels: {}, unit: '', kind: 'gauge' }] as const;
-  const schemas = Array.from({ length: 200_000 }, (_, at) => ({ hash: `${at}`, series, keys: ['load'] }));
-  const memory = { slabs: [], headers: new Int32Array(), schemas, release() {} };
-  const window = { hosts: new Map([['web', { number: 0, floor: null }]]), schemas: () => schemas.slice(0, 1) };
-  const shards = [{ window, hosts: new Map(), series: { hosts: new Map() } }] as never;
+test('an aggregate pauses between the definitions that it finds', () => {
+  const budget = createWindowBudget(() => 1e9);
+  const window = createHotWindow(budget);
+  for (let at = 0; at < 10_000; at++)
+    window.add(hostRows('web', schemaOf([series('program', { name: `${at}` })]), [at], [1]));
+  const memory = budget.read(0, 10_000);
+  const shards = [{ id: 0, window, hosts: new Map(), series: emptyStore() }];
   const request = { fn: parseFunction('avg'), labels: {}, by: [], startMs: 0, endMs: 1, stepMs: null, top: null };
-  // The first round also matches the schemas, which later ones remember.
-  for (const hosts of [[], [], ['web']])
-    check(`hosts [${hosts}]`, plan({ ...request, metrics: ['missing'], hosts }, shards, memory, 1));
+  for (const metric of ['program', 'missing'])
+    check(metric, plan({ ...request, metrics: [metric], hosts: [] }, shards, memory, 1));
 });
 
 test('the count notices work that does not pause', () => {

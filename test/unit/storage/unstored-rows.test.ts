@@ -3,6 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Subject } from 'rxjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { predicateOf } from '../../../src/core/data/series/predicate.ts';
 import type { Directory } from '../../../src/actors/cluster/shard/directory.ts';
 import type { HistoryStore } from '../../../src/actors/storage/history/history-store.ts';
 import { copyPartOf } from '../../../src/actors/storage/history/part-copy.ts';
@@ -81,12 +82,17 @@ function startHistory(
     },
     select: (isWanted: SeriesTest) =>
       history.recent(
-        { hosts: new Set(['a' as HostId]), startMs: 0, endMs: Number.POSITIVE_INFINITY, isWanted },
+        {
+          hosts: new Set(['a' as HostId]),
+          startMs: 0,
+          endMs: Number.POSITIVE_INFINITY,
+          wanted: { ...predicateOf([]), hasSeries: isWanted },
+        },
         () => null,
       ),
     async query(beforeMs: Millis) {
       entriesRead = 0;
-      const selection = { hosts: new Set(['a' as HostId]), startMs: 0, endMs: beforeMs - 1, isWanted: () => true };
+      const selection = { hosts: new Set(['a' as HostId]), startMs: 0, endMs: beforeMs - 1, wanted: predicateOf([]) };
       const rows = await history.recent(selection, () => null);
       return { times: rows.map((block) => timesOf(block)[0]), entriesRead };
     },
@@ -129,8 +135,7 @@ test('a shard that has just moved here gives the samples of its series store, un
       [1, START + 9, 3],
     ]),
   );
-  const isWanted = ({ metric }: SeriesDefinition) => metric === 'm1';
-  const selection = { hosts: new Set(['a' as HostId]), startMs: 0, endMs: START + 1, isWanted };
+  const selection = { hosts: new Set(['a' as HostId]), startMs: 0, endMs: START + 1, wanted: predicateOf(['m1']) };
   const runs = [...eachRun(finish(rowsSinceStored(shard, selection, 0)) ?? [])];
   assert.equal(
     runs.map(({ series: { metric }, values }) => [metric, ...values]),

@@ -21,7 +21,14 @@ import { isKnown, withGone, withMissing } from './gone-targets.ts';
 import type { ReadableShard, Reader, SampleQuery, SeriesSet, TimeRange } from './reader.ts';
 import { reduceWithFiles } from './reduce-files.ts';
 import { countGroups, onlyGroup } from './series-groups.ts';
-import { despiteEviction, evictedThrough, evictionMark, filesOrMemory, hostsInMemory, type Sources } from './sources.ts';
+import {
+  despiteEviction,
+  evictedThrough,
+  evictionMark,
+  filesOrMemory,
+  hostsInMemory,
+  type Sources,
+} from './sources.ts';
 import { newestRowOf } from './stored-rows.ts';
 
 export interface ReaderPorts extends Pick<Sources, 'budget' | 'pool'>, Partial<Pick<Sources, 'files' | 'admit'>> {

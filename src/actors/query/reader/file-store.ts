@@ -80,7 +80,10 @@ export class FileStore implements Store {
 
   /** Unlike the stores in memory, files may be missing. So the result says up to which time; it is null if the list would be too long. */
   async list(query: StoreQuery, texts?: Texts) {
-    const found = await this.#files.series({ shards: [this.#shard.id], ...this.#selection(query), texts }, this.#signal);
+    const found = await this.#files.series(
+      { shards: [this.#shard.id], ...this.#selection(query), texts },
+      this.#signal,
+    );
     return found.kind === 'tooMany' ? null : found;
   }
 
@@ -100,13 +103,20 @@ const refusal = ({ of }: TooMany) =>
 
 function byHost({ hosts, batches, missingThroughMs, close }: FoundSamples): SelectedInFiles {
   const iterator = batches[Symbol.asyncIterator]();
-  const inFiles = ({ definition, read }: FiledSeries): SeriesInFiles => ({ definition, read: (_, later) => read(later) });
+  const inFiles = ({ definition, read }: FiledSeries): SeriesInFiles => ({
+    definition,
+    read: (_, later) => read(later),
+  });
   /** The batch that has ended the host before. */
   let ahead: IteratorResult<readonly FiledSeries[]> | null = null;
   return {
     hosts,
     async *seriesOf(host) {
-      for (ahead ??= await iterator.next(); ahead.done !== true && ahead.value[0]?.host === host; ahead = await iterator.next())
+      for (
+        ahead ??= await iterator.next();
+        ahead.done !== true && ahead.value[0]?.host === host;
+        ahead = await iterator.next()
+      )
         yield ahead.value.map(inFiles);
     },
     floorOf: missingThroughMs,

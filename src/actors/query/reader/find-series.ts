@@ -76,7 +76,9 @@ export function* seriesOf({ id, rows, records }: FoundHost): Work<FoundSeries[]>
   const inRows = rows.seriesOf(id);
   if (inRows.length === 0) return yield* mapped(records.seriesOf(id), 3, onlyInRecords);
   const merge = yield* mergeWith(records.seriesOf(id));
-  const merged = inRows.map((one): FoundSeries => ({ definition: one.definition, inRows: one, inRecords: merge.take(one) }));
+  const merged = inRows.map(
+    (one): FoundSeries => ({ definition: one.definition, inRows: one, inRecords: merge.take(one) }),
+  );
   yield 100 * merged.length;
   return merged.concat(yield* mapped(merge.rest(), 3, onlyInRecords));
 }
@@ -91,5 +93,9 @@ export interface SeriesParts {
 
 export function partsOf({ definition, inRows, inRecords }: FoundSeries, range: TimeRange): SeriesParts {
   const rows = inRows?.read(range);
-  return { definition, rows: rows === undefined || rows.times.length === 0 ? null : rows, stored: inRecords?.read(range) ?? null };
+  return {
+    definition,
+    rows: rows === undefined || rows.times.length === 0 ? null : rows,
+    stored: inRecords?.read(range) ?? null,
+  };
 }

@@ -47,7 +47,12 @@ export function* findFirsts(
   const series: FirstSamples[] = [];
   let missingThroughMs: Millis | null = null;
 
-  function* read(host: FoundHost, all: readonly FoundSeries[], range: TimeRange, found: Map<string, FirstSamples>): Work<void> {
+  function* read(
+    host: FoundHost,
+    all: readonly FoundSeries[],
+    range: TimeRange,
+    found: Map<string, FirstSamples>,
+  ): Work<void> {
     for (const one of all) {
       const parts = partsOf(one, range);
       const { times, values } = measuredOf(parts);

@@ -47,7 +47,12 @@ async function listFiles(
       throw error;
     }
   }
-  return filesOrMemory(files, evictedMs, (own, throughMs) => ask(new FileStore(own, shard, signal), throughMs), nothing);
+  return filesOrMemory(
+    files,
+    evictedMs,
+    (own, throughMs) => ask(new FileStore(own, shard, signal), throughMs),
+    nothing,
+  );
 }
 
 interface Defined {
@@ -55,7 +60,10 @@ interface Defined {
   readonly definition: SeriesDefinition;
 }
 
-function* listMemory(shard: ReadableShard, query: SeriesQuery): Work<Map<HostId, readonly Pick<Defined, 'definition'>[]>> {
+function* listMemory(
+  shard: ReadableShard,
+  query: SeriesQuery,
+): Work<Map<HostId, readonly Pick<Defined, 'definition'>[]>> {
   const found = new Map<HostId, readonly Pick<Defined, 'definition'>[]>();
   for (const host of yield* findHosts(shard, yield* matchingHosts(shard, query.selector), query.selector, query))
     found.set(host.id, yield* seriesOf(host));
@@ -84,8 +92,15 @@ export async function listSeries(
   return { batches: batches(), missingThroughMs: () => missingThroughMs };
 }
 
-function* merged(host: HostId, inFiles: readonly Defined[], inMemory: readonly Pick<Defined, 'definition'>[]): Work<HostSeries[]> {
-  const labelled = ({ definition }: Pick<Defined, 'definition'>): HostSeries => ({ host, labels: labelsOf(definition) });
+function* merged(
+  host: HostId,
+  inFiles: readonly Defined[],
+  inMemory: readonly Pick<Defined, 'definition'>[],
+): Work<HostSeries[]> {
+  const labelled = ({ definition }: Pick<Defined, 'definition'>): HostSeries => ({
+    host,
+    labels: labelsOf(definition),
+  });
   if (inFiles.length === 0) return yield* mapped(inMemory, 50, labelled);
   const merge = yield* mergeWith(inMemory);
   const older = yield* mapped(inFiles, 100, (series) => labelled(merge.take(series) ?? series));

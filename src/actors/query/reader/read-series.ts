@@ -92,10 +92,13 @@ class SampleRead {
     for (const { shard, hosts, filed } of reads) {
       const asked = filed && { ...filed, startMs };
       const workMax = (limits.history.exactSamplesMax * (filed?.hosts.length ?? 0)) / hostCount;
-      const select = (own: Files) => new FileStore(own, shard, this.#query.signal).select(asked as StoreQuery, { detail, workMax });
+      const select = (own: Files) =>
+        new FileStore(own, shard, this.#query.signal).select(asked as StoreQuery, { detail, workMax });
       const inFiles = asked && (await filesOrMemory<SelectedInFiles | null>(files, 0, select, () => null));
       try {
-        yield* asked === null || inFiles === null ? this.#fromMemory(hosts, this.#query) : this.#joined(hosts, asked, inFiles);
+        yield* asked === null || inFiles === null
+          ? this.#fromMemory(hosts, this.#query)
+          : this.#joined(hosts, asked, inFiles);
       } finally {
         inFiles?.close();
       }
@@ -142,8 +145,14 @@ class SampleRead {
     }
     // The files have nothing of these hosts, or were not asked for them.
     const wasAsked = new Set<HostId>(asked.hosts);
-    yield* this.#fromMemory([...left.values()].filter(({ id }) => wasAsked.has(id)), owed);
-    yield* this.#fromMemory([...left.values()].filter(({ id }) => !wasAsked.has(id)), this.#query);
+    yield* this.#fromMemory(
+      [...left.values()].filter(({ id }) => wasAsked.has(id)),
+      owed,
+    );
+    yield* this.#fromMemory(
+      [...left.values()].filter(({ id }) => !wasAsked.has(id)),
+      this.#query,
+    );
     this.missingThroughMs = later(this.missingThroughMs, this.#inRange(inFiles.floorOf()));
   }
 

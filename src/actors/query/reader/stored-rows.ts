@@ -48,7 +48,8 @@ export function* readStoredRows(shard: ReadableShard, query: RowQuery): Work<Win
 function predicateFor({ metrics, group }: RowQuery): SeriesPredicate {
   const wanted = predicateOf(metrics);
   if (group === undefined) return wanted;
-  const hasSeries: SeriesPredicate['hasSeries'] = (series) => isInGroup(hashOf(series), group) && wanted.hasSeries(series);
+  const hasSeries: SeriesPredicate['hasSeries'] = (series) =>
+    isInGroup(hashOf(series), group) && wanted.hasSeries(series);
   return { ...wanted, hasSeries };
 }
 

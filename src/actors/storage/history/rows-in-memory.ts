@@ -47,7 +47,13 @@ export function* rowsSinceStored(
         const { definition } = series;
         if (times.length > 0) {
           const schema = cached(schemas, definition, () => temporarySchema([definition]));
-          entries.push({ host, schema, times: times.slice(), columns: new Uint16Array(times.length), values: values.slice() });
+          entries.push({
+            host,
+            schema,
+            times: times.slice(),
+            columns: new Uint16Array(times.length),
+            values: values.slice(),
+          });
         }
         yield 200 + 5 * times.length;
       }

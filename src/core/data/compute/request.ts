@@ -80,7 +80,8 @@ export function checkRequest(request: ReduceRequest): void {
   ] as const)
     if (length > labelsMax) throw invalidArgument(field, `there are ${length} labels; the limit is ${labelsMax}`);
   if (new Set(by).size < by.length) throw invalidArgument('by', `${by.join(', ')} contains a name twice`);
-  const isList = ['metric', 'series'].includes(by.join()) && stepMs === null && Object.keys(request.labels).length === 0;
+  const isList =
+    ['metric', 'series'].includes(by.join()) && stepMs === null && Object.keys(request.labels).length === 0;
   if (request.onlyNames === true && !isList)
     throw invalidArgument('by', 'a list of names is grouped by metric or by series, and has no steps or labels');
   if (top === null) return;

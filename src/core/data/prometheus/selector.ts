@@ -94,7 +94,9 @@ export function* selectSeries(matchers: readonly Matcher[]): Work<SeriesSelector
     units,
     hasMetric: ({ name }) => matchesName({ __name__: name }),
     hasSeries: (definition, inPromql) =>
-      inPromql === undefined ? matchesSeries(labelsOf(definition)) : matchesSeries(inPromql.labels, { __name__: inPromql.name }),
+      inPromql === undefined
+        ? matchesSeries(labelsOf(definition))
+        : matchesSeries(inPromql.labels, { __name__: inPromql.name }),
     hosts(host) {
       const answer = ofHosts.length === 0 || matchesHost(host);
       return typeof answer === 'boolean' ? answer : finish(answer);

@@ -202,7 +202,10 @@ export class SeriesIndex<Series> {
     yield units;
   }
 
-  #candidates({ matchers, metrics }: SeriesPredicate, among?: ReadonlyMap<Indexed<Series>, unknown>): Candidates<Series> {
+  #candidates(
+    { matchers, metrics }: SeriesPredicate,
+    among?: ReadonlyMap<Indexed<Series>, unknown>,
+  ): Candidates<Series> {
     const isNamed = metrics !== null && metrics.length > 0 && !metrics.some(isGlob);
     const named = isNamed ? Array.from(new Set(metrics), (metric) => this.#byMetric.get(metric) ?? []) : null;
     const all = metrics === null ? this.#postings.get('__name__') : this.#byMetric;

@@ -43,7 +43,8 @@ export class Texts {
 
   addHost(host: HostId): void {
     const { listed } = this;
-    if (listed === null || listed === 'instance') for (const text of labelTexts(instanceOf(host), listed)) this.found.add(text);
+    if (listed === null || listed === 'instance')
+      for (const text of labelTexts(instanceOf(host), listed)) this.found.add(text);
   }
 
   addSeries(definition: SeriesDefinition, { name, labels }: InPromql = promqlOf(definition)): void {

@@ -29,7 +29,9 @@ function addRow(window: WritableWindow, host: string, programs: readonly string[
 
 function selected(window: WritableWindow, host: HostId, selector: string) {
   const found = finish(window.select({ hosts: HOSTS, wanted: predicateOf([selector]), ...ALWAYS }));
-  return Object.fromEntries(found.seriesOf(host).map((one) => [seriesKey(one.definition), [...one.read(ALWAYS).values]]));
+  return Object.fromEntries(
+    found.seriesOf(host).map((one) => [seriesKey(one.definition), [...one.read(ALWAYS).values]]),
+  );
 }
 
 function inRows(window: WritableWindow, host: HostId, selector: string) {

@@ -45,7 +45,8 @@ export function* listSeries(store: SeriesStore, query: StoreQuery, texts: Texts)
   if (hosts.size === 0) return;
   const unlisted = new Set([...hosts.keys()].filter((host) => texts.lacksHost(host)));
   function* someHost({ series }: Indexed<StoredSeries>, visit: (host: HostId) => boolean): Work<void> {
-    const isEnough = (one: StoredSeries) => hosts.get(one.host.id) === one.host && overlaps(one, query) && visit(one.host.id);
+    const isEnough = (one: StoredSeries) =>
+      hosts.get(one.host.id) === one.host && overlaps(one, query) && visit(one.host.id);
     if (!series.some(isEnough)) yield 3 * series.length;
   }
   yield* listIndexed({ index: store.index, unlisted, someHost }, query.wanted, texts);

@@ -208,7 +208,9 @@ export function createHotWindow(budget: WindowBudget): WritableWindow {
 
 function forQueries(current: () => Contents): Omit<HotWindow, 'bytes'> {
   const chunksIn = (host: HostId, range: TimeRange) =>
-    current().hosts.get(host)?.chunks.filter((chunk) => chunk.overlaps(range)) ?? [];
+    current()
+      .hosts.get(host)
+      ?.chunks.filter((chunk) => chunk.overlaps(range)) ?? [];
   return {
     select: (query) => selectSeries(current, query),
     list: (query, texts) => listSeries(current(), query, texts),

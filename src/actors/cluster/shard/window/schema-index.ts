@@ -91,7 +91,7 @@ export class SchemaIndex {
       let units = 0;
       for (const found of indexed.series) {
         if (found.places.length > 0) visit(found, indexed);
-        units += 20 + found.places.length;
+        units += 300 + 3 * found.places.length;
       }
       return units;
     });

@@ -18,7 +18,10 @@ type Tests = Pick<SeriesFilter, 'metric' | 'series' | 'needles'>;
 /** A query remembers this many answers. Beyond that, few definitions come twice. */
 const REMEMBERED_MAX = 50_000;
 
-function remembering<Key>(units: number, test: (key: Key) => boolean | Work<boolean>): (key: Key) => boolean | Work<boolean> {
+function remembering<Key>(
+  units: number,
+  test: (key: Key) => boolean | Work<boolean>,
+): (key: Key) => boolean | Work<boolean> {
   const answers = new Map<Key, boolean>();
   function* learn(key: Key): Work<boolean> {
     const answer = yield* resolved(test(key));
