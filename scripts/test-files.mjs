@@ -54,8 +54,9 @@ function matching(root, files, word) {
   return files.filter((file) => nameIn(root, file.path).includes(part));
 }
 
-const USAGE = 'usage: npm test -- [WORD…] [--level=quick,full,slow|all] [--jobs=N] [--retry] [--record-times]';
-const OPTION = /^--(?:level=(?:all|(?:(?:quick|full|slow),?)+)|jobs=[1-9]\d*|retry|record-times|in=.+)$/;
+const USAGE =
+  'usage: npm test -- [WORD…] [--level=quick,full,slow|all] [--jobs=N] [--retry] [--record-times] [--install]';
+const OPTION = /^--(?:level=(?:all|(?:(?:quick|full|slow),?)+)|jobs=[1-9]\d*|retry|record-times|install|in=.+)$/;
 
 /** Ends the process if an option is wrong, or a word matches no file. Otherwise a typo would look like a run that has passed. */
 export function checkArguments(root, directory, args) {

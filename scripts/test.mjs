@@ -2,6 +2,7 @@
 // Node, like setup.mjs.
 //
 // A slow test file lists the programs that it needs in a comment: `// needs: chromium redis-server`. They are installed if they are missing.
+// `--install` does only that.
 import { spawn, spawnSync } from 'child_process';
 import { accessSync, constants, existsSync } from 'fs';
 import { delimiter, dirname, join } from 'path';
@@ -145,7 +146,8 @@ function install(names) {
 checkNode();
 checkArguments(root, join(root, 'test'), words);
 const files = chooseTests(root, join(root, 'test'), words).filter((file) => file.isForThisSystem);
-setUp('tests', files.some((file) => file.level === 'slow') ? 'all' : 'start');
+const onlyInstalls = words.includes('--install');
+if (!onlyInstalls) setUp('tests', files.some((file) => file.level === 'slow') ? 'all' : 'start');
 const needed = new Set(files.flatMap((file) => file.needs));
 needed.delete('registry');
 if (process.platform === 'win32') for (const need of ['wine', 'windows-node']) needed.delete(need);
@@ -155,6 +157,7 @@ if (needed.delete('kubernetes')) process.env.VEDETTE_KUBERNETES = provideKuberne
 if (needed.delete('grafana')) provideGrafana(root);
 const missing = Array.from(needed).filter((name) => !locate(name));
 if (missing.length > 0) install(missing);
+if (onlyInstalls) process.exit(0);
 
 const runner = spawn(process.execPath, [join(root, 'dist/tests/run.js')].concat(words), {
   cwd: root,

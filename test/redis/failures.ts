@@ -2,7 +2,8 @@
 // must report the problem. Within a minute after Redis is back, it must have all rows of its TTL again. Each kind of deployment has its own
 // test file, so that no file is much longer than the others.
 //
-// The tests print how long the recovery took. docs/benchmarks.md has these figures. To run only some failures, name them:
+// Ten hosts begin with rows for nearly the whole TTL, because comparing them after each failure takes most of the time. With PAST_HOSTS=100,
+// all do, and the printed times of recovery are those of docs/benchmarks.md. To run only some failures, name them:
 // ONLY='frozen|killed' npm test -- test/redis/cluster-failures
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -19,6 +20,7 @@ export interface World {
 }
 
 const onlyFailure = new RegExp(process.env['ONLY'] ?? '');
+const hostsWithHistory = Number(process.env['PAST_HOSTS'] ?? 10);
 export const FAILING_MS = 5_000;
 export const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 export const onAll = (servers: readonly RedisServer[], ...command: (string | number)[]) =>
@@ -86,7 +88,11 @@ export function testFailures(name: string, start: () => Promise<World>): void {
   test('brokers start while Redis is down', async (context) => {
     const { servers } = context.world.deployment;
     await Promise.all(servers.map((server) => server.kill()));
-    context.brokers = await startStoredCluster(context.world.deployment, { hosts: 100, history: 840 });
+    context.brokers = await startStoredCluster(context.world.deployment, {
+      hosts: 100,
+      history: 840,
+      hostsWithHistory,
+    });
     const { storage, untilInSync } = context.brokers;
     assert.ok((await storage()).every(({ state }) => state === 'degraded'));
     await Promise.all(servers.map((server) => server.restart()));

@@ -26,8 +26,9 @@ export interface StoredCluster {
 
 export interface StoredClusterOptions {
   readonly hosts: number;
-  /** The number of seconds of history that all hosts have. */
+  /** The number of seconds of history that the first hosts have. The others have one minute. */
   readonly history: number;
+  readonly hostsWithHistory: number;
 }
 
 const METRICS = 10;
@@ -99,7 +100,7 @@ function reconnectingLane(open: () => Lane): Lane {
 
 export async function startStoredCluster(
   { url }: RedisDeployment,
-  { hosts: count, history }: StoredClusterOptions,
+  { hosts: count, history, hostsWithHistory }: StoredClusterOptions,
 ): Promise<StoredCluster> {
   const cluster = await startCluster(['--shards', '8', '--storage', url]);
   const clients = createMonitorClients();
@@ -120,7 +121,8 @@ export async function startStoredCluster(
   for (let from = start; from < start + history; from += HISTORY_ROWS) {
     const rows = Math.min(HISTORY_ROWS, start + history - from);
     const timestamps = Array.from({ length: rows }, (_, row) => (from + row) * 1000);
-    for (const [host] of hosts.entries()) {
+    const isLast = from + HISTORY_ROWS >= start + history;
+    for (const [host] of hosts.slice(0, isLast ? count : hostsWithHistory).entries()) {
       await first.room();
       sent.push(first.send(fleet.report([host], timestamps)));
     }

@@ -16,7 +16,7 @@ import { SeriesMemory } from '../../../src/actors/cluster/shard/series/series-me
 import { SeriesStore } from '../../../src/actors/cluster/shard/series/series-store.ts';
 import { createHotWindow } from '../../../src/actors/cluster/shard/window/hot-window.ts';
 import { createWindowBudget } from '../../../src/actors/cluster/shard/window/window-budget.ts';
-import type { SampleRecord, SeriesDefinition } from '../../../src/core/data/model/frame.ts';
+import type { SampleRecord } from '../../../src/core/data/model/frame.ts';
 import { type SeriesTest, timesOf } from '../../../src/core/data/history/host-entries.ts';
 import { eachRun } from '../../../src/core/data/history/series-runs.ts';
 import { STALE } from '../../../src/core/data/series/sample-record.ts';

@@ -1,4 +1,5 @@
 // level: slow
+// runs: in spare time
 // watchdog: 600s
 // Runs `npm run native:sanitize`.
 import { spawnSync } from 'node:child_process';
