@@ -5,7 +5,7 @@ import { sep } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { fileOf, htmlOf, sectionsOf } from '../../../web/src/pages/manual/render.ts';
-import { createSearch, wordsOf } from '../../../web/src/pages/manual/search.ts';
+import { createSearch } from '../../../web/src/pages/manual/search.ts';
 
 const filesIn = (folder: string, name: RegExp) =>
   readdirSync(folder, { recursive: true, encoding: 'utf8' })
@@ -68,8 +68,13 @@ test('a question finds the section that answers it, and its small words are not 
   const search = createSearch(files);
   for (const question of ['pause a check', 'How do I pause a check?'])
     assert.match(search(question)[0]?.address ?? '', 'checks#pausing');
-  assert.equal(wordsOf('pause a check'), ['pause', 'check']);
-  assert.equal(wordsOf('to'), ['to']);
+  assert.equal(search('pause a check')[0]?.words.toSorted(), ['check', 'paus']);
+  assert.match(search('how do I make a backup')[0]?.address ?? '', '/manual/backup');
+});
+
+test('quotes and a typo do not hide a section', () => {
+  const search = createSearch(files);
+  for (const words of ['"rotation"', '“rotation”', 'rotaton']) assert.match(search(words)[0]?.address ?? '', '/manual/on-call');
 });
 
 test.run();

@@ -59,10 +59,20 @@ export function setQuery(
   read();
 }
 
+/** Moves the focus to the element that the address names after its `#`, if the page has it. */
+export function showAnchor(): void {
+  const target = document.getElementById(location.hash.slice(1));
+  target?.setAttribute('tabindex', '-1');
+  target?.focus();
+  target?.scrollIntoView();
+}
+
 export function go(to: string, entry: 'push' | 'replace' = 'push'): void {
   history[`${entry}State`](null, '', link(to));
   read();
   scrollTo(0, 0);
+  // A view that is not loaded yet must look for its anchor itself.
+  showAnchor();
 }
 
 addEventListener('popstate', read);

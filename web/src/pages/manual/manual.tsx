@@ -1,11 +1,11 @@
 // The page "Manual": one page of `docs`, or the results of the search in `?q=`.
 import { createMemo, For, Match, onMount, Show, Switch } from 'solid-js';
-import { link, query, setQuery } from '../../frame/address.ts';
+import { link, query, setQuery, showAnchor } from '../../frame/address.ts';
 import { setTitle } from '../../frame/title.ts';
 import { files } from './files.ts';
 import './manual.css';
 import { fileOf, htmlOf, sectionsOf } from './render.ts';
-import { createSearch, wordsOf } from './search.ts';
+import { createSearch } from './search.ts';
 
 const RESULTS_MAX = 30;
 let search: ReturnType<typeof createSearch> | undefined;
@@ -46,10 +46,7 @@ function Article(props: { file: string }) {
   onMount(() => {
     setTitle(sections[0]?.heading ?? 'Manual');
     // The browser has looked for the anchor before the text was there.
-    const heading = document.getElementById(location.hash.slice(1));
-    heading?.setAttribute('tabindex', '-1');
-    heading?.focus();
-    heading?.scrollIntoView();
+    showAnchor();
   });
   return (
     <>
@@ -75,11 +72,11 @@ function Results(props: { asked: string }) {
     <section class="card manual-results">
       <h1 aria-live="polite">{summary()}</h1>
       <For each={found().slice(0, RESULTS_MAX)}>
-        {({ address, page, heading, excerpt }) => (
+        {({ address, page, heading, excerpt, words }) => (
           <div>
             <a href={link(address)}>{heading === '' ? page : `${page} › ${heading}`}</a>
             <p class="muted">
-              <Marked text={excerpt} words={wordsOf(props.asked)} />
+              <Marked text={excerpt} words={words} />
             </p>
           </div>
         )}
@@ -88,11 +85,8 @@ function Results(props: { asked: string }) {
   );
 }
 
+/** @param words have only letters and digits. */
 function Marked(props: { text: string; words: readonly string[] }) {
-  const pattern = () => props.words.map((word) => word.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&')).join('|');
-  return (
-    <For each={props.text.split(new RegExp(`(${pattern()})`, 'i'))}>
-      {(part) => (props.words.includes(part.toLowerCase()) ? <mark>{part}</mark> : part)}
-    </For>
-  );
+  const pattern = () => new RegExp(`(?<![\\p{L}\\p{N}])((?:${props.words.join('|')})\\p{L}*)`, 'iu');
+  return <>{props.text.split(pattern()).map((part, at) => (at % 2 === 1 ? <mark>{part}</mark> : part))}</>;
 }

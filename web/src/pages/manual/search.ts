@@ -1,4 +1,5 @@
-// Finds the sections of the manual that have all words of a search.
+// Finds the sections of the manual that fit a search.
+import MiniSearch from 'minisearch';
 import { addressOf, type Files, sectionsOf } from './render.ts';
 
 export interface Found {
@@ -7,6 +8,8 @@ export interface Found {
   /** Empty for the beginning of a page. */
   readonly heading: string;
   readonly excerpt: string;
+  /** The beginnings of the words that were found, in lower case. */
+  readonly words: readonly string[];
 }
 
 const EXCERPT_BEFORE = 60;
@@ -15,28 +18,21 @@ const EXCERPT_LENGTH = 220;
 const BACKGROUND =
   /CHANGELOG|decisions|machines|recipes|testing|architecture|benchmarks|compatibility|raft-simulator|scenarios/;
 
-/** Nearly every section has these letters, so they tell nothing. */
-const SMALL_WORD = /^(?:a|an|the|to|of|in|on|is|it|i|my|do|can|how)$/;
+/** These words make a question, but do not tell its subject. */
+const SMALL_WORD =
+  /^(?:an?|the|to|of|in|on|for|is|are|it|i|my|we|do|does|can|should|how|what|where|why|make|get|want|need)$/;
 
-const allWordsOf = (search: string): string[] =>
-  search
-    .toLowerCase()
-    .replace(/\?\s*$/, '')
-    .match(/\S+/g) ?? [];
+/** Gives "pause", "paused" and "pausing" one form. */
+const stemOf = (word: string): string => word.replace(/(?<=\w{3})(?:ing|ed|es|e|(?<!s)s)$/, '');
 
-export function wordsOf(search: string): string[] {
-  const all = allWordsOf(search);
-  const telling = all.filter((word) => !SMALL_WORD.test(word));
-  return telling.length > 0 ? telling : all;
+function termOf(word: string): string | null {
+  const lower = word.toLowerCase();
+  return SMALL_WORD.test(lower) ? null : stemOf(lower);
 }
-
-/** "pause" also finds the heading "Pausing". */
-const isInHeading = (heading: string, word: string): boolean =>
-  [word, word.replace(/e$/, 'ing')].some((form) => heading.toLowerCase().includes(form));
 
 function excerptOf(text: string, words: readonly string[]): string {
   const lower = text.toLowerCase();
-  const first = [words.join(' '), ...words].map((word) => lower.indexOf(word)).find((at) => at >= 0) ?? 0;
+  const first = words.map((word) => lower.indexOf(word)).find((at) => at >= 0) ?? 0;
   const from = first > EXCERPT_BEFORE ? text.lastIndexOf(' ', first - EXCERPT_BEFORE) + 1 : 0;
   const to = text.indexOf(' ', from + EXCERPT_LENGTH);
   return `${from > 0 ? '… ' : ''}${to < 0 ? text.slice(from) : `${text.slice(from, to)} …`}`;
@@ -44,45 +40,47 @@ function excerptOf(text: string, words: readonly string[]): string {
 
 /** Returns a function that searches. The best section comes first. */
 export function createSearch(files: Files): (search: string) => Found[] {
-  const entries = [...files.texts].flatMap(([file, text]) => {
-    const sections = sectionsOf(text);
-    const page = sections[0]?.heading ?? file;
-    return sections.map((section) => ({
-      section,
-      page,
-      address: addressOf(file) + (section.level === 1 ? '' : `#${section.anchor}`),
-      lowerText: section.text.toLowerCase(),
+  const entries = [...files.texts].flatMap(([file, whole]) => {
+    const sections = sectionsOf(whole);
+    return sections.map(({ level, heading, anchor, text }) => ({
+      id: addressOf(file) + (level === 1 ? '' : `#${anchor}`),
+      page: sections[0]?.heading ?? file,
+      isFirst: level === 1,
+      heading,
+      text,
       weight: BACKGROUND.test(file) ? 0.3 : 1,
     }));
   });
-
-  /** 0 if a word is missing. A heading counts more than any number of mentions. */
-  function scoreOf(
-    { section, page, lowerText, weight }: (typeof entries)[number],
-    words: readonly string[],
-    phrase: string,
-  ): number {
-    const scoreOfWord = (word: string): number =>
-      (isInHeading(section.heading, word) ? 6 : 0) +
-      (page.toLowerCase().includes(word) ? 3 : 0) +
-      Math.min(4, Math.sqrt(lowerText.split(word).length - 1));
-    const scores = words.map(scoreOfWord);
-    if (scores.includes(0)) return 0;
-    return weight * scores.reduce((sum, score) => sum + score, scoreOfWord(phrase));
-  }
+  const byId = new Map(entries.map((entry) => [entry.id, entry]));
+  const index = new MiniSearch({
+    fields: ['heading', 'page', 'text'],
+    tokenize: (text) => text.split(/[^\p{L}\p{N}]+/u),
+    processTerm: termOf,
+  });
+  index.addAll([...byId.values()]);
 
   return (search) => {
-    const words = wordsOf(search);
-    const phrase = allWordsOf(search).join(' ');
-    return entries
-      .map((entry) => ({ entry, score: words.length === 0 ? 0 : scoreOf(entry, words, phrase) }))
-      .filter(({ score }) => score > 0)
-      .sort((a, b) => b.score - a.score)
-      .map(({ entry: { address, page, section } }) => ({
-        address,
-        page,
-        heading: section.level === 1 ? '' : section.heading,
-        excerpt: excerptOf(section.text, words),
-      }));
+    const typed = search
+      .trim()
+      .toLowerCase()
+      .replace(/["“”„'`?]/g, '');
+    const hasTyped = (id: string) => byId.get(id)?.text.toLowerCase().includes(typed) === true;
+    const typedBoost = /[-_.]/.test(typed) ? 100 : 2;
+    const find = (fuzzy: number) =>
+      index.search(search, {
+        combineWith: 'AND',
+        prefix: true,
+        fuzzy,
+        boost: { heading: 3, page: 2 },
+        // The index knows neither the order of words, nor the marks in a name such as `--retention`.
+        boostDocument: (id: string) => (byId.get(id)?.weight ?? 1) * (hasTyped(id) ? typedBoost : 1),
+      });
+    const exact = find(0);
+    return (exact.length > 0 ? exact : find(0.2)).flatMap(({ id, terms }) => {
+      const entry = byId.get(id);
+      if (entry === undefined) return [];
+      const excerpt = excerptOf(entry.text, [typed, ...terms]);
+      return { address: id, page: entry.page, heading: entry.isFirst ? '' : entry.heading, excerpt, words: terms };
+    });
   };
 }
