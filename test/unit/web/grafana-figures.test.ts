@@ -112,6 +112,21 @@ test('steps of a day end at midnight, and a current value is current', () => {
   assert.is(requestsOf(chart(current, { expr: 'up', intervalFactor: 2 }), 30 * DAY)[0]?.end, END);
 });
 
+test("steps of whole days end at midnight in vedette's own panels too, however they are chosen", () => {
+  const promql = 'increase(orders_total[1d])';
+  const panels = [
+    { queries: [{ promql, stepMin: '1d' }] },
+    { queries: [{ promql }], stepMin: '24h' },
+    { queries: [{ promql }], pointsMax: 30 },
+    { queries: [{ promql, stepMin: '12h', stepFactor: 2 }] },
+    { queries: [{ promql, stepFactor: 12 }] },
+  ];
+  for (const panel of panels) {
+    const { end, step } = ownGrid(panel.queries[0] ?? { promql }, gridFor(panel, [END - 30 * DAY, END]));
+    assert.equal([new Date(end * 1000).toISOString(), step], ['2026-07-14T22:00:00.000Z', DAY], JSON.stringify(panel));
+  }
+});
+
 const notesOf = (json: object): string[] =>
   translate(json).notes.map(({ panel, text }) => (panel === '' ? text : `${panel}: ${text}`));
 const withVariables = (expr: string, ...list: object[]) => ({ ...chart({}, { expr }), templating: { list } });

@@ -66,4 +66,9 @@ test('saving adds the variable to each selector, or puts it in the place of a ho
   parsePromql(saved);
 });
 
+test('a pattern of hosts stays when its query is saved with the hosts of a dashboard', () => {
+  assert.is(withHostsVariable('up{instance=~"db-.*"}'), 'up{instance=~"db-.*", instance=~"$hosts"}');
+  assert.is(withHostsVariable('up{instance=~"(db-1|db-2)(:[0-9]+)?"}'), 'up{instance=~"$hosts"}');
+});
+
 test.run();

@@ -52,7 +52,12 @@ export function fillHosts(promql: string, pattern: string): string {
 
 export const usesHosts = (promql: string): boolean => fillHosts(promql, '') !== promql;
 
-/** Makes each selector of a query choose its hosts by the variable. */
+/** True for a matcher that only names hosts, with or without their ports. */
+const namesHosts = (matcher: string): boolean =>
+  /^instance\s*=(?!~)/.test(matcher) ||
+  (/^instance\s*=~/.test(matcher) && !/[*+?[{]/.test(matcher.replace('(:[0-9]+)?', '')));
+
+/** Makes each selector of a query choose its hosts by the variable. It replaces names of hosts, but a pattern stays, and narrows the choice. */
 export function withHostsVariable(promql: string): string {
   let [result, copied] = ['', 0];
   function put(from: number, to: number, text: string): void {
@@ -65,7 +70,7 @@ export function withHostsVariable(promql: string): string {
       const braces = node.getChild('LabelMatchers');
       const own = braces
         ?.getChildren('UnquotedLabelMatcher')
-        .find((matcher) => /^instance\s*=/.test(promql.slice(matcher.from, matcher.to)));
+        .find((matcher) => namesHosts(promql.slice(matcher.from, matcher.to)));
       // The builder of Explore expects the hosts at the end.
       let last = braces?.lastChild ?? null;
       while (last?.name === 'LineComment') last = last.prevSibling;

@@ -10,6 +10,7 @@ import type { Grid, Stepping } from './results.ts';
 type Range = readonly [from: number, to: number];
 
 const STEPS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 14_400, 21_600, 43_200, 86_400];
+const DAY = 86_400;
 const POINTS = 480;
 /** A page does not know how often a series is scraped. Like Grafana, it assumes the first of these; ask.ts tries the second if that gives nothing. */
 const FAST_SCRAPE = 15;
@@ -19,8 +20,7 @@ const RULE_SCRAPE = (2.5 * SLOW_SCRAPE) / 4;
 /** A rate needs two samples in its range. */
 export const SLOW_RANGE = 2 * SLOW_SCRAPE;
 
-const roundUp = (least: number): number =>
-  STEPS.find((seconds) => seconds >= least) ?? Math.ceil(least / 86_400) * 86_400;
+const roundUp = (least: number): number => STEPS.find((seconds) => seconds >= least) ?? Math.ceil(least / DAY) * DAY;
 
 const endingAt = (from: number, end: number, step: number): Grid => ({
   start: end - Math.max(0, Math.ceil((end - from) / step)) * step,
@@ -99,8 +99,13 @@ export function ownGrid(query: PanelQuery, grid: Grid): Grid {
   const [from, to] = stepping.range;
   const { step: wanted, isChosen } = stepsOf(query, stepping);
   const step = Math.max(wanted, grid.step);
-  // "Orders a day" count from midnight, as in Grafana. Other figures only get older if they wait for a whole step.
-  if (stepping.likeGrafana && isChosen && (step >= 3_600 || stepMacrosIn(query.promql).includes('__interval'))) {
+  // "Orders a day" count from midnight. Other figures only get older if they wait for a whole step.
+  const isAsInGrafana =
+    stepping.likeGrafana && isChosen && (step >= 3_600 || stepMacrosIn(query.promql).includes('__interval'));
+  // A range of years makes a chosen step longer, and a factor may make a day of a shorter one.
+  const wantsDays =
+    isChosen || (query.stepFactor ?? 1) > 1 || Math.max(stepping.least, leastOf(query.stepMin, to - from)) >= DAY;
+  if (isAsInGrafana || (wantsDays && step % DAY === 0)) {
     const zone = -60 * new Date(to * 1000).getTimezoneOffset();
     return { ...grid, ...endingAt(from, Math.floor((to + zone) / step) * step - zone, step), isFromMidnight: true };
   }
