@@ -68,6 +68,28 @@ test('a view of Explore is saved under a name, and follows the chosen hosts', as
   assert.match((await query(page, 'hosts')) ?? '', 'web-2, ');
 });
 
+test('a save that has failed, or whose answer was lost, is tried again and adds one panel', async () => {
+  await send('PUT', 'dashboards/twice', { panels: [] });
+  await page.goto(`${cluster.url}/explore?q=${MEMORY}`);
+  const unavailable = { status: 503, json: { error: { code: 'UNAVAILABLE', message: 'no proposal was committed' } } };
+  await page.route('**/api/v1/dashboards', (route) => route.fulfill(unavailable));
+  let saves = 0;
+  await page.route('**/api/v1/dashboards/twice', async (route) => {
+    if (route.request().method() !== 'PUT' || ++saves > 1) return route.continue();
+    await route.fetch();
+    await route.fulfill(unavailable);
+  });
+  await press('Save');
+  await page.getByLabel('Dashboard', { exact: true }).fill('twice');
+  await page.locator('dialog').getByRole('button', { name: 'Save' }).click();
+  await page.getByText('The change is not confirmed').waitFor();
+  await press('Save');
+  await page.waitForURL('**/dashboards/twice');
+  assert.is((await send<Json<'Dashboard'>>('GET', 'dashboards/twice')).panels.length, 1);
+  await page.unrouteAll({ behavior: 'ignoreErrors' });
+  await send('DELETE', 'dashboards/twice');
+});
+
 test('a live chart of a week asks for whole steps, and still shows a host that has just begun', async () => {
   const asked = page.waitForRequest(/query_range/);
   await page.goto(`${cluster.url}/explore?q=${MEMORY}{instance="web-1"}&name={{instance}}&window=604800`);

@@ -2,6 +2,7 @@ import { createEffect, createMemo, Show } from 'solid-js';
 import { Dynamic, render } from 'solid-js/web';
 import { link, path } from './frame/address.ts';
 import { Frame } from './frame/frame.tsx';
+import { followRestarts, Guarded } from './frame/recovery.tsx';
 import { setTitle, showTitle } from './frame/title.ts';
 import { pages } from './pages/index.ts';
 
@@ -18,6 +19,7 @@ function App() {
     setTitle(shown === null ? 'Not found' : shown.page.title(shown.id));
   });
   showTitle();
+  followRestarts();
   const isHost = () => path().startsWith('/hosts/');
   return (
     <Frame
@@ -27,7 +29,11 @@ function App() {
       keys={open()?.page.keys ?? []}
     >
       <Show when={open()} keyed fallback={<Missing />}>
-        {({ page, id }) => <Dynamic component={page.view} id={id} />}
+        {({ page, id }) => (
+          <Guarded>
+            <Dynamic component={page.view} id={id} />
+          </Guarded>
+        )}
       </Show>
     </Frame>
   );
@@ -54,4 +60,12 @@ function Missing() {
 }
 
 const root = document.getElementById('app');
-if (root !== null) render(() => <App />, root);
+if (root !== null)
+  render(
+    () => (
+      <Guarded>
+        <App />
+      </Guarded>
+    ),
+    root,
+  );

@@ -17,7 +17,7 @@ import {
   NO_CHOICE,
   queryOf,
 } from '../../../web/src/pages/explore/choice.ts';
-import { csvOf } from '../../../web/src/pages/explore/csv.ts';
+import { csvOf, forSpreadsheets } from '../../../web/src/pages/explore/csv.ts';
 import { asWrittenError, placeOf, UNSUPPORTED } from '../../../web/src/pages/explore/problems.ts';
 import { fillHosts, withHostsVariable } from '../../../web/src/panels/hosts-variable.ts';
 import { promqlName } from '../../../web/src/panels/promql-names.ts';
@@ -229,6 +229,24 @@ test('in CSV, labels stay text, and values stay numbers', () => {
       '',
     ],
   );
+});
+
+test('a file for a spreadsheet has the numbers of its locale, and the times of its zone', () => {
+  const series = [
+    [{ a: 'x;y' }, '1.234'],
+    [{ a: '=1' }, '-Inf'],
+  ] as const;
+  const lines = (locale: string) =>
+    csvOf([result('x', series)], forSpreadsheets(locale, 'Asia/Shanghai'))
+      .join('')
+      .trim()
+      .split('\r\n');
+  assert.equal(lines('de-DE'), [
+    'time (Asia/Shanghai);"a";value',
+    '1970-01-01 08:00:01;"x;y";1,234',
+    `1970-01-01 08:00:01;"'=1";"'-Inf"`,
+  ]);
+  for (const locale of ['en-US', 'de-CH']) assert.is(lines(locale)[1], '1970-01-01 08:00:01,"x;y",1.234');
 });
 
 test.run();

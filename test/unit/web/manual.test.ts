@@ -74,7 +74,8 @@ test('a question finds the section that answers it, and its small words are not 
 
 test('quotes and a typo do not hide a section', () => {
   const search = createSearch(files);
-  for (const words of ['"rotation"', '“rotation”', 'rotaton']) assert.match(search(words)[0]?.address ?? '', '/manual/on-call');
+  for (const words of ['"rotation"', '“rotation”', 'rotaton'])
+    assert.match(search(words)[0]?.address ?? '', '/manual/on-call');
 });
 
 test.run();

@@ -1,8 +1,8 @@
 // The annotations in the range of a view. All its charts share one request, which is repeated every few seconds.
-import { type Accessor, createEffect, createMemo, createRoot, createSignal, onCleanup, untrack } from 'solid-js';
+import { type Accessor, createMemo, createRoot, onCleanup } from 'solid-js';
+import { lastValue } from '../answers/answer.ts';
+import { createAnswer } from '../answers/read.ts';
 import type { TimeView } from '../charts/time-view.ts';
-import { createLoader } from '../parts/loader.ts';
-import { poll } from '../parts/poll.ts';
 import { type Json, request } from '../parts/api.ts';
 
 export type Annotation = Json<'Annotation'>;
@@ -10,7 +10,6 @@ export type Annotation = Json<'Annotation'>;
 export interface AnnotationSource {
   /** Oldest first. Some may be outside of the range. */
   readonly all: Accessor<readonly Annotation[]>;
-  readonly reload: () => Promise<void>;
 }
 
 const EVERY_MS = 3_000;
@@ -22,24 +21,21 @@ const LIMIT = '20000';
 const AHEAD_SECONDS = 120;
 
 function createSource(view: TimeView): AnnotationSource {
-  const idsOf = (list: readonly Annotation[]) => list.map(({ id }) => id).join();
-  const [all, setAll] = createSignal<readonly Annotation[]>([], { equals: (a, b) => idsOf(a) === idsOf(b) });
-
-  function ask() {
-    const [from, to] = untrack(view.range);
-    const [start, end] = [Math.max(0, Math.floor(from * 1000)), Math.ceil((to + AHEAD_SECONDS) * 1000)];
-    return request('GET /api/v1/annotations', { query: { start: `${start}`, end: `${end}`, limit: LIMIT } });
-  }
-  // After a failure, the marks stay.
-  const { load: reload } = createLoader(ask, ({ annotations }) => setAll(annotations.toReversed()));
-
-  const chosen = createMemo(() => String(view.isLive() ? view.window() : view.range()));
-  createEffect(() => {
-    chosen();
-    const everyMs = () => EVERY_MS + PER_ANNOTATION_MS * all().length;
-    poll(everyMs, async () => (document.hidden ? undefined : reload()));
+  const answer = createAnswer<Json<'AnnotationList'>, string>({
+    name: 'annotations',
+    input: createMemo(() => String(view.isLive() ? [view.window()] : view.range())),
+    ask(_range, signal) {
+      const [from, to] = view.range();
+      const start = Math.max(0, Math.floor(from * 1000));
+      const end = Math.ceil((to + AHEAD_SECONDS) * 1000);
+      return request('GET /api/v1/annotations', { query: { start, end, limit: LIMIT }, signal });
+    },
+    everyMs: (last) => EVERY_MS + PER_ANNOTATION_MS * (last?.annotations.length ?? 0),
+    keepsPrevious: true,
   });
-  return { all, reload };
+  // A mark is about the past, so it stays true when the answer is old.
+  const newestFirst = createMemo(() => lastValue(answer())?.annotations);
+  return { all: createMemo(() => newestFirst()?.toReversed() ?? []) };
 }
 
 const shared = new WeakMap<TimeView, { readonly source: AnnotationSource; readonly stop: () => void; users: number }>();

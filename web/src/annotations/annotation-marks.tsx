@@ -2,7 +2,7 @@
 import { createMemo, createSignal, For, Show } from 'solid-js';
 import './annotations.css';
 import type { TimeView } from '../charts/time-view.ts';
-import { messageOf, request } from '../parts/api.ts';
+import { request } from '../parts/api.ts';
 import { DeleteButton } from '../parts/delete-button.tsx';
 import { dayAndSecond } from '../parts/format.ts';
 import { type Annotation, useAnnotations } from './annotation-data.ts';
@@ -56,7 +56,6 @@ export function AnnotationMarks(props: { view: TimeView; hosts: readonly string[
               place={placeOf(key)}
               before={placeOf(keys()[at() - 1])}
               isLast={at() === keys().length - 1}
-              reload={source.reload}
             />
           )}
         </For>
@@ -71,21 +70,16 @@ function Mark(props: {
   /** The place of the line to its left. */
   before: number;
   isLast: boolean;
-  reload: () => Promise<void>;
 }) {
   const [isHovered, setHovered] = createSignal(false);
   const [isPinned, setPinned] = createSignal(false);
-  const [problem, setProblem] = createSignal('');
   /** A text is to the left of its line. Only the last one may take the room to its right. */
   const isRight = () => props.isLast && 1 - props.place > props.place - props.before;
   const room = () => (isRight() ? 1 - props.place : props.place - props.before);
   /** Those of people come last, so they give the text and lead the list. */
   const ordered = createMemo(() => props.annotations.toSorted((a, b) => Number(!a.change) - Number(!b.change)));
   const others = () => (props.annotations.length > 1 ? `${props.annotations.length} · ` : '');
-  const remove = ({ id }: Annotation) =>
-    request('DELETE /api/v1/annotations/{id}', { params: { id } }).then(props.reload, (error: unknown) =>
-      setProblem(messageOf(error)),
-    );
+  const remove = ({ id }: Annotation) => request('DELETE /api/v1/annotations/{id}', { params: { id } });
   return (
     <div
       class="annotation-mark"
@@ -102,9 +96,6 @@ function Mark(props: {
       </button>
       <Show when={isHovered() || isPinned()}>
         <ul class="card small">
-          <Show when={problem()}>
-            <li role="alert">{problem()}</li>
-          </Show>
           <For each={ordered().slice(-LISTED_MAX).reverse()}>
             {(annotation) => (
               <li>

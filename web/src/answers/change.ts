@@ -49,8 +49,8 @@ export function createChange<Input = void, Result = unknown>(
       await within(REFRESH_MS, refreshAnswers).catch(() => {});
       return { result };
     } catch (error) {
+      setProblem(problemOf(error, labels, attempt.isRepeat));
       if (isTransient(error)) attempt = { id: attempt.id, isRepeat: true };
-      setProblem(problemOf(error, labels));
       void refreshAnswers();
       return undefined;
     } finally {

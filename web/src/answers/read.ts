@@ -1,6 +1,15 @@
 // The one way to ask for data. TanStack Query shares, caches and repeats the requests; this file turns its results into answers.
 import { keepPreviousData, QueryClient, QueryObserver, type QueryObserverOptions } from '@tanstack/solid-query';
-import { type Accessor, batch, createComputed, createMemo, createSignal, onCleanup, untrack } from 'solid-js';
+import {
+  type Accessor,
+  batch,
+  createComputed,
+  createMemo,
+  createSignal,
+  createUniqueId,
+  onCleanup,
+  untrack,
+} from 'solid-js';
 import { createStore, reconcile } from 'solid-js/store';
 import {
   type AnswerOf,
@@ -17,10 +26,12 @@ import { type Answer, answerOf, isSameAnswer, serversDoubt } from './answer.ts';
 import { reasonOf } from './words.ts';
 
 export interface ReadOptions<Value> {
-  /** The pause between requests. Without it, the value is taken never to change, and is asked for until it arrives. */
+  /** The pause between requests. Without it, the value is taken never to change, and is asked for until it arrives. Infinity says that of one value. */
   readonly everyMs?: number | ((last: Value | undefined) => number);
   /** After this time without a response, the answer is old or failed. Raise it for queries that may take long. */
   readonly patienceMs?: number;
+  /** While it is true, nothing is asked, and the value stays. */
+  readonly isPaused?: Accessor<boolean>;
   /** Also asks while the tab is hidden. */
   readonly inBackground?: boolean;
   /** After a change of the input, shows the previous value as old until the new one arrives. */
@@ -32,8 +43,8 @@ export interface ReadOptions<Value> {
 }
 
 export interface Question<Input, Value> extends ReadOptions<Value> {
-  /** Questions with the same name and input share their requests and their value. */
-  readonly name: string;
+  /** Questions with the same name and input share their requests and their value. Without a name, it is neither shared, kept nor compared. */
+  readonly name?: string;
   /** All that the value depends on, as JSON. While it is null, nothing is asked, and the answer is loading. */
   readonly input?: Accessor<Input | null>;
   /** Must not resolve to undefined. */
@@ -59,15 +70,20 @@ const REFUSALS = ['INVALID_ARGUMENT', 'RESOURCE_EXHAUSTED'];
 const queries = new QueryClient({ defaultOptions: { queries: { retry: false, networkMode: 'always' } } });
 queries.mount();
 
+type Meta = { readonly changes: (last: unknown) => boolean };
+
 /** Asks again for all that can change, or has failed. Responses that are on their way are dropped: they may be from before a change. */
 export async function refreshAnswers(): Promise<void> {
   const due = new Set(
-    queries
-      .getQueryCache()
-      .findAll({ predicate: ({ meta, state }) => meta?.changes === true || state.status === 'error' }),
+    queries.getQueryCache().findAll({
+      type: 'active',
+      predicate: ({ meta, state }) =>
+        (meta as Meta | undefined)?.changes(state.data) === true || state.status === 'error',
+    }),
   );
   await queries.cancelQueries({ predicate: (query) => due.has(query) });
-  await queries.invalidateQueries({ predicate: (query) => due.has(query) });
+  // What no view shows now is asked for when one does.
+  await queries.refetchQueries({ predicate: (query) => due.has(query) });
 }
 
 const noAnswer = (ms: number): string => `no answer came within ${duration(ms)}`;
@@ -86,6 +102,19 @@ export function within<Value>(ms: number, ask: (signal: AbortSignal) => Promise<
   });
 }
 
+/** For what only helps, such as suggestions: asks unless an answer is younger than `keptMs`. A failure is not kept. */
+export const askOnce = <Value>(
+  key: readonly unknown[],
+  keptMs: number,
+  ask: (signal: AbortSignal) => Promise<Value>,
+): Promise<Value> =>
+  queries.fetchQuery({
+    queryKey: key,
+    staleTime: keptMs,
+    gcTime: keptMs,
+    queryFn: () => within(PATIENCE_MS * GIVE_UP_FACTOR, ask),
+  });
+
 function pauseAfter(error: unknown, everyMs: number | undefined): number | false {
   if (error === null || (error instanceof ApiError && REFUSALS.includes(error.code))) return everyMs ?? false;
   return Math.min(everyMs ?? SLOW_RETRY_MS, isTransient(error) ? RETRY_MS : SLOW_RETRY_MS);
@@ -93,14 +122,14 @@ function pauseAfter(error: unknown, everyMs: number | undefined): number | false
 
 /** Keeps an answer up to date while the calling component exists. */
 export function createAnswer<Value, Input = undefined>(question: Question<Input, Value>): Reading<Value> {
-  const { name, everyMs, patienceMs = PATIENCE_MS, rowKey, doubt = serversDoubt } = question;
-  const changes = everyMs !== undefined;
+  const { name = createUniqueId(), everyMs, patienceMs = PATIENCE_MS, rowKey, doubt = serversDoubt } = question;
   const pause = (last: Value | undefined) => (typeof everyMs === 'function' ? untrack(() => everyMs(last)) : everyMs);
+  const changes = (last: Value | undefined) => Number.isFinite(pause(last));
   const options = createMemo((): QueryObserverOptions<Value> => {
     const input = question.input?.();
     return {
       queryKey: [name, input],
-      enabled: input !== null,
+      enabled: input !== null && question.isPaused?.() !== true,
       queryFn: ({ signal }) =>
         within(patienceMs * GIVE_UP_FACTOR, (late) =>
           untrack(async () => question.ask(input as Input, AbortSignal.any([signal, late]))),
@@ -109,9 +138,10 @@ export function createAnswer<Value, Input = undefined>(question: Question<Input,
       refetchInterval: ({ state: { data, error } }) =>
         pauseAfter(error, pause(data) ?? (data !== undefined && doubt(data) !== undefined ? SLOW_RETRY_MS : undefined)),
       refetchIntervalInBackground: question.inBackground === true,
-      refetchOnWindowFocus: changes,
+      staleTime: ({ state }) => (changes(state.data) ? 0 : Infinity),
+      ...(question.name === undefined && { structuralSharing: false }),
       // Without a pause, nothing tells when a kept value has become old.
-      ...(!changes && { gcTime: 0 }),
+      ...((everyMs === undefined || question.name === undefined) && { gcTime: 0 }),
       ...(question.keepsPrevious && { placeholderData: keepPreviousData as never }),
       meta: { changes },
     };
@@ -147,7 +177,7 @@ export function createAnswer<Value, Input = undefined>(question: Question<Input,
     if (failure() !== null) return reasonOf(failure());
     if (isFetching && browserNow() - askedMs() > patienceMs) return noAnswer(patienceMs);
     // The value is from an earlier visit to the page, or from before the tab was hidden.
-    const isAged = changes && browserNow() - dataUpdatedAt > (pause(data()) ?? 0) + patienceMs;
+    const isAged = browserNow() - dataUpdatedAt > (pause(data()) ?? Infinity) + patienceMs;
     return isPlaceholderData || isAged ? '' : null;
   }
   let atMs = 0;

@@ -1,10 +1,12 @@
 // Puts errors into the words of the pages. The server writes for programs: it names fields by their paths, and failures by their inner cause.
-import { ApiError, messageOf } from '../parts/api.ts';
+import { ApiError } from '../../../src/client/browser.ts';
+
+export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 const OUTAGES: Readonly<Record<string, string>> = {
   UNREACHABLE: 'the dashboard does not answer',
   UNAVAILABLE: 'the brokers cannot answer just now',
-  DEADLINE_EXCEEDED: 'the brokers did not answer in time',
+  DEADLINE_EXCEEDED: 'no answer came in time',
 };
 
 /** The reason why a request for data has failed, as a part of a sentence. */
@@ -14,11 +16,37 @@ export const reasonOf = (error: unknown): string =>
 /** The labels of a form by the names of the API's fields, such as `{ for: 'Duration' }`. */
 export type Labels = Readonly<Record<string, string>>;
 
-/** Says why a change has failed. */
-export function problemOf(error: unknown, labels: Labels = {}): string {
+/** `panels[0].queries[1].promql` → `panel 1, query 2, promql` */
+const pathInWords = (path: string): string =>
+  path
+    .replace(/(\w+)\[(\d+)\]/g, (_, list: string, at: string) => {
+      return `${list.replace(/ies$/, 'y').replace(/s$/, '')} ${Number(at) + 1}`;
+    })
+    .replaceAll('.', ', ');
+
+/** A text in quotes is the user's own, unless it names a field, as in `"hosts": ["*"]`. */
+const SYNTAX = /"(\w+)": \[?"([^"]*)"\]?|"(?:[^"\\]|\\.)*"|\b[a-z]\w*\[\d+\](?:\.\w+(?:\[\d+\])?)*/g;
+
+/** Replaces the paths and the JSON in an error or a warning of the server. */
+export function inPlainWords(message: string, labels: Labels = {}): string {
+  const labelOf = (field: string) => (Object.hasOwn(labels, field) ? labels[field] : undefined);
+  return message.replace(SYNTAX, (found, field?: string, value?: string) => {
+    if (field !== undefined) return `“${value}” in ${labelOf(field) ?? `the field ${field}`}`;
+    return found.startsWith('"') ? found : (labelOf(found) ?? pathInWords(found));
+  });
+}
+
+/** Says why a change has failed. @param isRepeat true if an earlier attempt may have taken effect. */
+export function problemOf(error: unknown, labels: Labels = {}, isRepeat = false): string {
   if (!(error instanceof ApiError)) return messageOf(error);
   const outage = OUTAGES[error.code];
   if (outage !== undefined) return `The change is not confirmed, because ${outage}. It is safe to try again.`;
-  const label = labels[error.field ?? ''];
-  return label === undefined ? error.message : error.message.replace(error.field ?? '', label);
+  if (isRepeat && error.code === 'ABORTED')
+    return 'The earlier attempt seems to have been saved, so this one has changed nothing. Check it on the page.';
+  const { field = '', message } = error;
+  const label = Object.hasOwn(labels, field) ? labels[field] : undefined;
+  return inPlainWords(
+    label !== undefined && message.startsWith(field) ? label + message.slice(field.length) : message,
+    labels,
+  );
 }

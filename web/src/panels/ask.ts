@@ -1,6 +1,7 @@
 // Sends the queries of a panel to the brokers.
 import { NOT_REPORTED } from '../../../src/core/data/promql/warnings.ts';
-import { ApiError, isTransient, type Json, messageOf, request } from '../parts/api.ts';
+import { reasonOf } from '../answers/words.ts';
+import { ApiError, isTransient, type Json, request } from '../parts/api.ts';
 import { unitOfMetric } from './metadata.ts';
 import type { PanelQuery } from './panel-spec.ts';
 import { readQuery } from './read-query.ts';
@@ -17,9 +18,10 @@ export interface Asking {
   readonly largest: number;
   /** True if the results need neither a unit nor the hints that the brokers give to the author of a query. */
   readonly isBare?: boolean | undefined;
+  readonly signal?: AbortSignal;
 }
 
-export interface Answer {
+export interface Results {
   readonly grid: Grid;
   readonly results: readonly Result[];
   /** True if a query has failed for a reason that may pass. */
@@ -38,6 +40,8 @@ function seriesIn({ data }: Json<'PrometheusResult'>): ResultSeries[] {
 export const contentOf = (answer: Json<'PrometheusResult'>, isBare = false) => ({
   series: seriesIn(answer),
   omitted: answer.omitted ?? 0,
+  // Warnings about missing data come first, and are the only ones without this beginning.
+  isIncomplete: answer.warnings?.[0]?.startsWith('PromQL ') === false,
   // A panel says by itself that it has no series, unless it expects gaps.
   warnings: [
     ...(answer.warnings ?? []).filter((text) => !text.startsWith(NOT_REPORTED)),
@@ -45,7 +49,7 @@ export const contentOf = (answer: Json<'PrometheusResult'>, isBare = false) => (
   ],
 });
 
-async function askOne(query: PanelQuery, grid: Grid, { largest, isBare }: Asking): Promise<Result> {
+async function askOne(query: PanelQuery, grid: Grid, { largest, isBare, signal }: Asking): Promise<Result> {
   const own = ownGrid(query, grid);
   const { start, end, step } = own;
   const sent = withMacros(query, grid);
@@ -56,9 +60,10 @@ async function askOne(query: PanelQuery, grid: Grid, { largest, isBare }: Asking
   const [answer, ofMetrics] = await Promise.all([
     // A query that names many hosts does not fit into a URL.
     isInstant
-      ? request('POST /prometheus/api/v1/query', { form: { ...common, time: `${end}` } })
+      ? request('POST /prometheus/api/v1/query', { form: { ...common, time: `${end}` }, signal })
       : request('POST /prometheus/api/v1/query_range', {
           form: { ...common, start: `${start}`, end: `${end}`, step: `${step}` },
+          signal,
         }),
     Promise.all(metrics.map(unitOfMetric)),
   ]);
@@ -84,14 +89,14 @@ const isEmpty = (result: Result | undefined): boolean => result?.series.length =
 const hasTooManySteps = (error: unknown) => error instanceof ApiError && error.field === 'step';
 
 /** Never rejects: a query that fails has a `problem`. The shortest steps become longer if a query has too many values. */
-export async function askAll(queries: readonly PanelQuery[], grid: Grid, asking: Asking): Promise<Answer> {
+export async function askAll(queries: readonly PanelQuery[], grid: Grid, asking: Asking): Promise<Results> {
   const errors: unknown[] = [];
   const results = await Promise.all(
     queries.map((query) =>
       askOne(query, grid, asking).catch((error: unknown): Result => {
         errors.push(error);
         const { promql } = query;
-        return { promql, type: 'values', unit: '', series: [], omitted: 0, warnings: [], problem: messageOf(error) };
+        return { promql, type: 'values', unit: '', series: [], omitted: 0, warnings: [], problem: reasonOf(error) };
       }),
     ),
   );
@@ -107,7 +112,7 @@ export async function askAll(queries: readonly PanelQuery[], grid: Grid, asking:
  * Like `askAll`, for a range that moves with the time. Its steps are whole multiples of their length, so the brokers reuse those of the last
  * answer. If they show nothing, the given ones are asked for, so that even a month shows a series that has just begun.
  */
-export async function askLive(queries: readonly PanelQuery[], grid: Grid, asking: Asking): Promise<Answer> {
+export async function askLive(queries: readonly PanelQuery[], grid: Grid, asking: Asking): Promise<Results> {
   const { start, end, step } = grid;
   const pastStep = step === 0 ? 0 : end % step;
   const answer = await askAll(queries, { ...grid, start: start - pastStep, end: end - pastStep }, asking);
@@ -115,7 +120,11 @@ export async function askLive(queries: readonly PanelQuery[], grid: Grid, asking
 }
 
 /** Asks again, as for a scrape every minute, where a macro may have been too short for two samples. Returns `first` if that finds nothing. */
-export async function askAgainIfEmpty(queries: readonly PanelQuery[], first: Answer, asking: Asking): Promise<Answer> {
+export async function askAgainIfEmpty(
+  queries: readonly PanelQuery[],
+  first: Results,
+  asking: Asking,
+): Promise<Results> {
   const slow = new Map(
     queries
       .filter((query, at) => isEmpty(first.results[at]) && macroRangeOf(query, first.grid) < SLOW_RANGE)

@@ -2,7 +2,7 @@
 // because they find the steps and macros that work.
 import { Subscription } from 'rxjs';
 import { client } from '../parts/api.ts';
-import { type Answer, type Asking, contentOf } from './ask.ts';
+import { type Asking, contentOf, type Results } from './ask.ts';
 import type { Grid, Result } from './results.ts';
 
 /** A connection has 64 subscriptions, and the rest of the page needs some. */
@@ -19,7 +19,7 @@ let streams = 0;
 export interface Following extends Asking {
   readonly everyMs: number;
   /** @returns false to end. */
-  readonly show: (answer: Answer) => boolean;
+  readonly show: (answer: Results) => boolean;
   /** Called when requests must take over. */
   readonly ended: () => void;
 }
@@ -28,7 +28,7 @@ export interface Following extends Asking {
 const grainOf = (asked: Grid, grid: Grid): number =>
   grid.stepping?.isOverTime || asked.isFromMidnight ? asked.step || grid.step : 1;
 
-function suitsStreams({ results, grid }: Answer): boolean {
+function suitsStreams({ results, grid }: Results): boolean {
   const samples = results.flatMap(({ series }) => series).reduce((sum, one) => sum + one.samples.length, 0);
   const slides = ({ asked, promql }: Result) =>
     asked &&
@@ -36,6 +36,15 @@ function suitsStreams({ results, grid }: Answer): boolean {
     asked.query.length <= QUERY_LENGTH_MAX &&
     !/__(?:from|to)\b/.test(promql);
   return samples > 0 && samples <= SAMPLES_MAX && results.every(slides);
+}
+
+const paceOf = (grain: number, everyMs: number): number => Math.max(everyMs, Math.min(1000 * grain, EVERY_MAX_MS));
+
+/** The time between the results of the quickest stream that would continue this answer; null if streams cannot. */
+export function streamPace(answer: Results, everyMs: number): number | null {
+  if (!suitsStreams(answer)) return null;
+  const { results, grid } = answer;
+  return paceOf(Math.min(...results.map(({ asked = grid }) => grainOf(asked, grid))), everyMs);
 }
 
 /** Tables join their queries by time, but two streams may be a second apart. */
@@ -50,7 +59,7 @@ function endingAt(end: number, result: Result): Result {
 }
 
 /** Returns null if streams cannot continue this answer. */
-export function follow(first: Answer, { largest, isBare, everyMs, show, ended }: Following): Subscription | null {
+export function follow(first: Results, { largest, isBare, everyMs, show, ended }: Following): Subscription | null {
   const { grid } = first;
   const results = [...first.results];
   if (!suitsStreams(first) || streams + results.length > STREAMS_MAX) return null;
@@ -84,7 +93,7 @@ export function follow(first: Answer, { largest, isBare, everyMs, show, ended }:
     const stream = client.watchPromql(asked.query, {
       ...(asked.step > 0 && { windowMs: 1000 * (asked.end - asked.start), stepMs: 1000 * asked.step }),
       alignMs: 1000 * grain,
-      everyMs: Math.max(everyMs, Math.min(1000 * grain, EVERY_MAX_MS)),
+      everyMs: paceOf(grain, everyMs),
       largest,
       onProblem: giveUp,
     });

@@ -6,28 +6,28 @@ import { numberOf, type Result } from './results.ts';
 
 export interface Note {
   readonly text: string;
-  readonly kind: 'problem' | 'warning' | 'remark';
+  /** `none` says that there are no series, which only a fresh answer may. */
+  readonly kind: 'problem' | 'warning' | 'remark' | 'none';
 }
 
 const thousands = (amount: number) => amount.toLocaleString('en');
 
+function noneOf({ series, type, problem, promql }: Result, panel: PanelSettings): Note[] {
+  if (series.length > 0 || problem !== '' || panel.likeGrafana || panel.expectsGaps) return [];
+  const when = isOverTime(panel.kind ?? 'chart') && type === 'values' ? 'in this range' : 'at this time';
+  const isRate = /\b(?:i?rate|increase|i?delta|deriv)\s*\(/.test(promql);
+  return [{ text: `No series ${when}.${isRate ? ' A rate needs two samples within its range.' : ''}`, kind: 'none' }];
+}
+
 function remarksOf(result: Result, panel: PanelSettings): string[] {
-  const { series, omitted, type, problem, promql, longerRange } = result;
+  const { series, omitted, type, longerRange } = result;
   const { kind = 'chart', likeGrafana, transformations = [] } = panel;
   const isDrawn = isOverTime(kind) && type === 'values';
   // The dashboards of Grafana ask for all that an exporter may have, and expect gaps.
   const drawn = isDrawn && !likeGrafana ? series.flatMap(({ samples }) => samples) : [];
   const undrawn = drawn.filter(([, text]) => !Number.isFinite(numberOf(text))).length;
-  const hint = /\b(?:i?rate|increase|i?delta|deriv)\s*\(/.test(promql)
-    ? ' A rate needs two samples within its range.'
-    : '';
   const addsUp = kind === 'stack' || kind === 'pie' || kind === 'heatmap' || transformations.length > 0;
   return [
-    series.length === 0 &&
-      problem === '' &&
-      !likeGrafana &&
-      !panel.expectsGaps &&
-      `No series ${isDrawn ? 'in this range' : 'at this time'}.${hint}`,
     longerRange !== undefined && series.length > 0 && `Samples are far apart, so the range is ${longerRange / 60} min.`,
     omitted > 0 &&
       `These are the ${thousands(series.length)} largest of ${thousands(series.length + omitted)} series; ${thousands(omitted)} ${omitted === 1 ? 'is' : 'are'} left out${addsUp ? ', also of sums and shares' : ''}.`,
@@ -43,6 +43,7 @@ function remarksOf(result: Result, panel: PanelSettings): string[] {
 export function notesOf(results: readonly Result[], panel: PanelSettings): Note[] {
   const each = results.map((result): Note[] => [
     ...(result.problem === '' ? [] : [{ text: result.problem, kind: 'problem' } as const]),
+    ...noneOf(result, panel),
     ...remarksOf(result, panel).map((text) => ({ text, kind: 'remark' }) as const),
     ...result.warnings.map((text) => ({ text, kind: 'warning' }) as const),
   ]);

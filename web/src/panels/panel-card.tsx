@@ -2,6 +2,8 @@
 import { createMemo, Index, type JSX, Match, Show, Switch } from 'solid-js';
 import { Dynamic } from 'solid-js/web';
 import { isOverTime } from '../../../src/core/features/saved-dashboards/model.ts';
+import { type Answer, lastValue } from '../answers/answer.ts';
+import { noteOf } from '../answers/answered.tsx';
 import type { AlertMark } from '../charts/line-marks.ts';
 import { StateBands } from '../charts/state-bands.tsx';
 import type { TimeView } from '../charts/time-view.ts';
@@ -13,7 +15,7 @@ import { patternProblems, show } from './look.ts';
 import { type Note, notesOf } from './notes.ts';
 import { rangeProblems } from './own-range.ts';
 import { type OverTime, PanelChart, type Threshold } from './panel-chart.tsx';
-import type { PanelAnswer } from './panel-data.ts';
+import type { PanelResults } from './panel-data.ts';
 import { PanelBars, PanelGauges, PanelNumbers, PanelPie, ToneMark } from './panel-figures.tsx';
 import { PanelHeat } from './panel-heat.tsx';
 import { asWritten, KINDS, type PanelSettings, type PanelSpec } from './panel-spec.ts';
@@ -53,7 +55,7 @@ const MIXED: Note = {
 };
 
 /** Returns what a card draws, as a `form` with its data. */
-function contentOf(given: readonly Result[], answer: PanelAnswer, panel: PanelSettings) {
+function contentOf(given: readonly Result[], answer: PanelResults, panel: PanelSettings) {
   const { likeGrafana, transformations } = panel;
   const type = given.find(({ series }) => series.length > 0)?.type;
   const isRaw = type === 'samples' && !likeGrafana;
@@ -85,6 +87,12 @@ const exploreOf = ({ queries, kind, unit, hosts }: PanelSettings): PanelSpec => 
   hosts,
 });
 
+/** The doubts of the brokers are among the warnings of the results. */
+function doubtsOf(answer: Answer<PanelResults>): Note[] {
+  const text = answer.state === 'old' && answer.sinceMs === null ? '' : noteOf(answer, 'the values');
+  return text === '' ? [] : [{ text, kind: 'warning' }];
+}
+
 const Notes = (props: { notes: readonly Note[]; range: string | undefined }) => (
   <div class="result-notes small">
     <Show when={props.range}>
@@ -93,7 +101,7 @@ const Notes = (props: { notes: readonly Note[]; range: string | undefined }) => 
     <Index each={props.notes}>
       {(note) => (
         <p
-          class={note().kind === 'remark' ? 'muted' : 'notice'}
+          class={note().kind === 'remark' || note().kind === 'none' ? 'muted' : 'notice'}
           data-tone={note().kind === 'problem' ? 'bad' : undefined}
           role={note().kind === 'problem' ? 'alert' : undefined}
         >
@@ -116,12 +124,19 @@ function Nothing(props: { panel: PanelSettings }) {
   );
 }
 
-/** @param answer null while there is none. */
-export function Card(props: { panel: PanelProps; results: readonly Result[]; answer: PanelAnswer | null }) {
+export function Card(props: { panel: PanelProps; results: readonly Result[]; answer: Answer<PanelResults> }) {
   const { panel } = props;
-  const content = createMemo(() => props.answer && contentOf(props.results, props.answer, panel));
+  const last = createMemo(() => lastValue(props.answer));
+  const isFresh = createMemo(() => props.answer.state === 'fresh');
+  const content = createMemo(() => {
+    const found = last();
+    return found && contentOf(props.results, found, panel);
+  });
   const form = createMemo(() => (panel.undrawn ? 'undrawn' : panel.kind === 'text' ? 'text' : content()?.form));
-  const written = () => (props.answer ? titleWithMacros(panel.title, panel.queries, props.answer.grid) : panel.title);
+  function written(): string {
+    const grid = last()?.grid;
+    return grid ? titleWithMacros(panel.title, panel.queries, grid) : panel.title;
+  }
   const title = createMemo(() =>
     panel.title || panel.likeGrafana
       ? written()
@@ -131,7 +146,10 @@ export function Card(props: { panel: PanelProps; results: readonly Result[]; ans
   );
   const explore = () => (panel.isInExplore || panel.queries.length === 0 ? undefined : exploreOf(panel));
   const notes = (): Note[] => [
-    ...(content()?.notes.filter(({ kind }) => kind !== 'problem' || !panel.hidesProblems) ?? []),
+    ...doubtsOf(props.answer),
+    ...(content()?.notes.filter(({ kind }) =>
+      kind === 'problem' ? !panel.hidesProblems : kind !== 'none' || isFresh(),
+    ) ?? []),
     ...[...patternProblems(panel), ...rangeProblems(panel)].map((text) => ({ text, kind: 'problem' }) as const),
   ];
   const about = (): JSX.Element => (
@@ -150,7 +168,7 @@ export function Card(props: { panel: PanelProps; results: readonly Result[]; ans
             <Show when={explore()}>
               {(spec) => <ExploreLink spec={spec()} when={whenOf(panel.view)} about={title()} />}
             </Show>
-            <Show when={form() !== 'empty' && !panel.view.isLive() && !panel.fills && props.answer?.grid}>
+            <Show when={form() !== 'empty' && !panel.view.isLive() && !panel.fills && last()?.grid}>
               {(grid) => <span class="muted small">at {dayAndSecond(grid().end * 1000)}</span>}
             </Show>
           </figcaption>
@@ -167,10 +185,10 @@ export function Card(props: { panel: PanelProps; results: readonly Result[]; ans
             <Match when={figures()}>
               <Dynamic component={figures()} figures={content()?.figures ?? []} panel={panel} />
             </Match>
-            <Match when={props.answer === null}>
+            <Match when={props.answer.state === 'loading'}>
               <p class="result-nothing muted small">Waiting for the brokers …</p>
             </Match>
-            <Match when={props.results.length > 0 && content()?.notes.length === 0}>
+            <Match when={isFresh() && props.results.length > 0 && content()?.notes.length === 0}>
               <Nothing panel={panel} />
             </Match>
           </Switch>

@@ -1,10 +1,12 @@
 // Keeps the answer of a panel up to date: with its queries, with the range, and with the time while the range is live.
-import { type Accessor, createEffect, createMemo, createSignal, onCleanup, untrack } from 'solid-js';
+import { type Accessor, createEffect, createMemo, createSignal, on, onCleanup, untrack } from 'solid-js';
 import { isOverTime, queryIdAt } from '../../../src/core/features/saved-dashboards/model.ts';
+import { type Answer, lastValue, mapAnswer } from '../answers/answer.ts';
+import { createAnswer, type Reading } from '../answers/read.ts';
 import type { TimeView } from '../charts/time-view.ts';
-import { client } from '../parts/api.ts';
-import { type Answer, askAgainIfEmpty, askAll, askLive } from './ask.ts';
-import { follow } from './follow.ts';
+import { ApiError, client } from '../parts/api.ts';
+import { askAgainIfEmpty, askAll, type Asking, askLive, type Results } from './ask.ts';
+import { follow, streamPace } from './follow.ts';
 import type { PanelSettings } from './panel-spec.ts';
 import { gridFor } from './steps.ts';
 
@@ -23,6 +25,10 @@ const REFRESH_MS = 2_000;
 /** Exporters are scraped less often than agents report, and their dashboards have many queries. */
 const REFRESH_LIKE_GRAFANA_MS = 10_000;
 const RETRY_MS = 5_000;
+/** A query over a month may take a while. */
+const PATIENCE_MS = 15_000;
+/** Requests take over if the streams are late by this. */
+const STREAM_LATE_MS = 5_000;
 /** The pause after a query is at least this many times its duration, so that open pages cannot keep the brokers busy. */
 const PAUSE_FACTOR = 4;
 /** Only requests find out whether a query without series needs other steps or macros, and which unit it has. */
@@ -37,24 +43,91 @@ const isSliding = (view: TimeView): boolean =>
   view.liveWindow?.() !== null &&
   Math.abs(client.serverNow() - 1000 * view.end()) < BEHIND_MAX_MS;
 
-export interface PanelAnswer extends Answer {
+export interface PanelResults extends Results {
   readonly kind: Kind;
 }
 
 export interface PanelData {
-  /** Null until the first one has arrived. After a change, the old one stays until the new one is there. */
-  readonly answer: Accessor<PanelAnswer | null>;
-  /** True from a change until its answer. */
+  /** After a change, the results from before it stay, as old ones, until the new ones are there. */
+  readonly answer: Accessor<Answer<PanelResults>>;
+  /** True from a change until its answer or its failure. */
   readonly isOutdated: Accessor<boolean>;
   readonly reload: () => void;
 }
 
-interface Loaded extends PanelAnswer {
+interface Loaded extends PanelResults {
   readonly question: string;
-  /** The end of the range that was asked for. The last step may be earlier. */
-  readonly end: number;
+  /** The end of the range that was asked for; the last step may be earlier. Null for results from streams. */
+  readonly end: number | null;
   /** The step that the brokers could answer. That of a slow scrape may be longer, and must not become the usual one. */
   readonly step: number;
+  readonly beganMs: number;
+  /** The wait until the next request, or until streams begin. Infinity if the results cannot change. */
+  readonly pauseMs: number;
+  /** The time between the results of those streams; null without them. */
+  readonly streamMs: number | null;
+}
+
+const paceOf = ({ likeGrafana }: PanelSettings): number => (likeGrafana ? REFRESH_LIKE_GRAFANA_MS : REFRESH_MS);
+
+/** @throws ApiError if no query has a result, and that may pass. Otherwise a query that fails costs only itself. */
+async function load(
+  panel: PanelSettings,
+  view: TimeView,
+  asking: Asking,
+  question: string,
+  before?: Loaded,
+): Promise<Loaded> {
+  const { kind = 'chart', queries } = panel;
+  const end = Math.min(view.range()[1], Math.max(view.end(), view.range()[0]));
+  const grid = gridFor(panel, [view.range()[0], end], before?.step);
+  const isWhole = before?.mayRecover === false && !before.results.some(({ isIncomplete }) => isIncomplete);
+  if (isWhole && before.end === grid.end) return before;
+  const beganMs = Date.now();
+  const isLive = view.isLive();
+  // The last whole step of a month may be hours ago, which is too old for the newest value.
+  const first = await (isLive && isOverTime(kind) ? askLive : askAll)(queries, grid, asking);
+  const answer = await askAgainIfEmpty(queries, first, asking);
+  const { results, mayRecover } = answer;
+  const hasFailed = results.every(({ problem }) => problem !== '');
+  if (hasFailed && mayRecover) throw new ApiError('UNAVAILABLE', results[0]?.problem ?? '');
+  const mayImprove = mayRecover || results.some(({ isIncomplete }) => isIncomplete);
+  // A wrong query stays wrong.
+  const usualMs = mayImprove ? RETRY_MS : isLive && !hasFailed ? paceOf(panel) : Infinity;
+  return {
+    ...answer,
+    kind,
+    question,
+    end: grid.end,
+    step: first.grid.step,
+    beganMs,
+    pauseMs: Math.max(usualMs, PAUSE_FACTOR * (Date.now() - beganMs)),
+    streamMs: isSliding(view) ? streamPace(answer, paceOf(panel)) : null,
+  };
+}
+
+/** Lets streams continue the results of a request, until the calling effect runs again. */
+function continueWithStreams(
+  first: Loaded,
+  reading: Reading<Loaded>,
+  view: TimeView,
+  asking: Asking & { everyMs: number },
+): void {
+  let following: ReturnType<typeof follow> = null;
+  const hasEmpty = first.results.some(({ series }) => series.length === 0);
+  const ended = () => void reading.refresh();
+  function show(next: Results): boolean {
+    reading.take({ ...first, ...next, end: null, pauseMs: 0 });
+    return isSliding(view) && !(hasEmpty && Date.now() - first.beganMs > RECHECK_EMPTY_MS);
+  }
+  const timer = setTimeout(() => {
+    following = isSliding(view) ? follow(first, { ...asking, show, ended }) : null;
+    if (following === null) ended();
+  }, first.pauseMs);
+  onCleanup(() => {
+    clearTimeout(timer);
+    following?.unsubscribe();
+  });
 }
 
 export function createPanelData(
@@ -63,7 +136,6 @@ export function createPanelData(
   isWanted: Accessor<boolean> = () => true,
   limits = LARGEST_IN_EXPLORE,
 ): PanelData {
-  const [loaded, setLoaded] = createSignal<Loaded | null>(null);
   const queries = createMemo(() =>
     spec()
       .queries.map((query, at) => ({ id: queryIdAt(at), ...query }))
@@ -83,69 +155,54 @@ export function createPanelData(
       view.isLive() ? view.window() : view.range(),
     ]),
   );
+  function asking(): Asking {
+    const { kind = 'chart', likeGrafana } = spec();
+    return { largest: limits[kind] ?? LARGEST[kind] ?? LARGEST_OTHERWISE, isBare: likeGrafana };
+  }
 
-  createEffect(() => {
-    const asked = question();
-    if (!isWanted()) return;
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    let isOver = false;
-    let following: ReturnType<typeof follow> = null;
-    onCleanup(() => {
-      isOver = true;
-      clearTimeout(timer);
-      following?.unsubscribe();
-    });
-    async function load(): Promise<void> {
-      const { kind = 'chart', likeGrafana } = spec();
-      const asking = { largest: limits[kind] ?? LARGEST[kind] ?? LARGEST_OTHERWISE, isBare: likeGrafana };
-      const before = loaded()?.question === asked ? loaded() : null;
-      const end = Math.min(view.range()[1], Math.max(view.end(), view.range()[0]));
-      const grid = gridFor(spec(), [view.range()[0], end], before?.step);
-      const beganMs = Date.now();
-      if (before === null || before.mayRecover || (before.end !== grid.end && !document.hidden)) {
-        // The last whole step of a month may be hours ago, which is too old for the newest value.
-        const ask = view.isLive() && isOverTime(kind) ? askLive : askAll;
-        const sent = queries();
-        const first = await ask(sent, grid, asking);
-        if (isOver) return;
-        const answer = await askAgainIfEmpty(sent, first, asking);
-        if (isOver) return;
-        setLoaded({ ...answer, kind, question: asked, end: grid.end, step: first.grid.step });
-      }
-      const { mayRecover = false, results = [] } = loaded() ?? {};
-      // A wrong query stays wrong.
-      if (!mayRecover && (!view.isLive() || results.every(({ problem }) => problem !== ''))) return;
-      const usualMs = likeGrafana ? REFRESH_LIKE_GRAFANA_MS : REFRESH_MS;
-      const pauseMs = Math.max(mayRecover ? RETRY_MS : usualMs, PAUSE_FACTOR * (Date.now() - beganMs));
-      timer = setTimeout(() => {
-        const first = loaded();
-        const ended = () => void load();
-        if (first === null || !isSliding(view)) return ended();
-        const hasEmpty = results.some(({ series }) => series.length === 0);
-        const show = (next: Answer): boolean => {
-          // No range ends at 0, so the next `load` asks.
-          setLoaded({ ...first, ...next, end: 0 });
-          return isSliding(view) && !(hasEmpty && Date.now() - beganMs > RECHECK_EMPTY_MS);
-        };
-        following = follow(first, { ...asking, everyMs: usualMs, show, ended });
-        if (following === null) ended();
-      }, pauseMs);
-    }
-    void untrack(load);
+  let newest: Loaded | undefined;
+  const reading = createAnswer({
+    input: question,
+    isPaused: () => !isWanted(),
+    ask: (asked: string, signal) =>
+      load(
+        { ...spec(), queries: queries() },
+        view,
+        { ...asking(), signal },
+        asked,
+        newest?.question === asked ? newest : undefined,
+      ),
+    everyMs: (last?: Loaded) =>
+      last === undefined ? RETRY_MS : last.pauseMs + (last.streamMs === null ? 0 : last.streamMs + STREAM_LATE_MS),
+    patienceMs: PATIENCE_MS,
+    keepsPrevious: true,
+    doubt: ({ results }) => results.find(({ isIncomplete }) => isIncomplete)?.warnings[0],
   });
+  const loaded = createMemo(() => (newest = lastValue(reading())));
+  const requested = createMemo((before?: Loaded) => (loaded()?.end === null ? before : loaded()));
+  createEffect(
+    on([requested, question, isWanted], ([first, asked, wanted]) => {
+      if (wanted && first?.question === asked && first.streamMs !== null)
+        continueWithStreams(first, reading, view, { ...asking(), everyMs: paceOf(spec()) });
+    }),
+  );
 
   const naming = createMemo(() => JSON.stringify([queries(), spec().unit]));
-  const answer = createMemo((): PanelAnswer | null => {
-    const found = loaded();
+  const named = createMemo(() => {
     naming();
     const [given, unit] = untrack(() => [queries(), spec().unit] as const);
-    if (found === null) return null;
-    const results = found.results.map((result, at) => ({
+    const found = loaded();
+    const results = found?.results.map((result, at) => ({
       ...result,
       ...(given[at]?.promql === result.promql && given[at]),
       unit: unit || result.unit,
     }));
-    return { ...found, results };
+    return found && results && { ...found, results };
   });
-  return { answer, isOutdated: () => loaded()?.question !== question(), reload: () => void setTurn(turn() + 1) };
+  const answer = createMemo(() => mapAnswer(reading(), (found): PanelResults => named() ?? found));
+  return {
+    answer,
+    isOutdated: () => loaded()?.question !== question() && !(answer() as { reason?: string }).reason,
+    reload: () => void setTurn(turn() + 1),
+  };
 }

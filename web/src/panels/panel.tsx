@@ -1,12 +1,13 @@
 // A panel draws PromQL queries, or a text. It is live while its `TimeView` is, and shares that view's cursor and zoom. Unless it fills a place
 // of its own, queries with different units get a chart each. Load this file on demand: it brings the parser of PromQL.
 import { type Accessor, createMemo, createSignal, Index, mergeProps, onMount } from 'solid-js';
+import { lastValue } from '../answers/answer.ts';
 import { watchVisible } from '../charts/on-screen.ts';
 import type { Range, TimeView } from '../charts/time-view.ts';
 import { ownView, rangeText } from './own-range.ts';
 import { Card, type PanelProps } from './panel-card.tsx';
 import './panel.css';
-import { createPanelData, type PanelAnswer, type PanelData } from './panel-data.ts';
+import { createPanelData, type PanelResults, type PanelData } from './panel-data.ts';
 import type { Result } from './results.ts';
 
 /** A live chart is drawn again when it has moved by this share of its width, which is a pixel or two. */
@@ -33,7 +34,7 @@ export function Panel(props: PanelProps) {
   const own = ownView(props, props.view);
   const data = createPanelData(() => props, own, isWanted, {});
   const ownRange = createMemo(() => rangeText(props, props.view));
-  const view = calmView(own, isVisible, () => data.answer()?.grid.end ?? 0);
+  const view = calmView(own, isVisible, () => lastValue(data.answer())?.grid.end ?? 0);
   return (
     <div class="panel-place" data-fills={props.fills} ref={place}>
       <PanelCards {...mergeProps(props, { view, data, ownRange })} />
@@ -42,7 +43,7 @@ export function Panel(props: PanelProps) {
 }
 
 /** The results of each card. Those without series join the first one. */
-function cardsOf({ results, kind }: PanelAnswer, isApart: boolean): Result[][] {
+function cardsOf({ results, kind }: PanelResults, isApart: boolean): Result[][] {
   const keyOf = ({ type, unit }: Result, at: number) =>
     isApart ? `${at}` : type !== 'values' ? type : kind === 'chart' || kind === 'stack' ? `in ${unit}` : '';
   const first = results.findIndex(({ series }) => series.length > 0);
@@ -57,16 +58,19 @@ function cardsOf({ results, kind }: PanelAnswer, isApart: boolean): Result[][] {
 
 /** For a page that needs the answer itself. */
 export function PanelCards(props: PanelProps & { data: PanelData; isApart?: boolean }) {
+  const last = createMemo(() => lastValue(props.data.answer()));
+  const asks = () => props.kind !== 'text' && !props.undrawn;
   const cards = createMemo(() => {
-    const answer = props.data.answer();
-    if (answer === null || answer.results.length === 0) return [[]];
+    const answer = last();
+    if (answer === undefined || answer.results.length === 0) return [[]];
     const isOne = props.fills || props.likeGrafana || props.transformations !== undefined;
     return isOne ? [answer.results] : cardsOf(answer, props.isApart === true);
   });
   return (
     <div
       class="results"
-      aria-busy={props.kind !== 'text' && !props.undrawn && props.data.isOutdated()}
+      aria-busy={asks() && props.data.isOutdated()}
+      data-answer={asks() ? props.data.answer().state : undefined}
       data-kind={props.kind ?? 'chart'}
     >
       <Index each={cards()}>

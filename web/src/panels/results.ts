@@ -24,6 +24,8 @@ export interface Result extends PanelQuery {
   /** The seconds that a macro stood for, if the usual range gave no series. */
   readonly longerRange?: number;
   readonly warnings: readonly string[];
+  /** True if the brokers could not read all samples. The first warning says why. */
+  readonly isIncomplete?: boolean;
   /** The reason why the query has failed; otherwise ''. */
   readonly problem: string;
 }

@@ -13,6 +13,7 @@ import { basePath, dashboardUrl } from '../frame/base-path.ts';
 import { hasWebTransport, openWebTransport } from '../stream/webtransport.ts';
 
 export { type AnswerOf, ApiError, type Call, type CallArguments, isTransient, type Json };
+export { messageOf } from '../answers/words.ts';
 export type RouteKey = RouteAt<'dashboard' | 'inspect'>;
 
 /** `?transport=websocket` in the address forces that transport. */
@@ -22,8 +23,6 @@ export const client = connect(dashboardUrl, {
   transport: (['pull', 'websocket', 'webtransport'] as const).find((kind) => kind === forced),
   openWebTransport: hasWebTransport ? openWebTransport : undefined,
 });
-
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 /** Opens the login page if the error says that the token was revoked, or the login has expired. */
 export function logInIfNeeded(error: unknown): void {
@@ -39,4 +38,11 @@ export async function request<Key extends RouteKey>(key: Key, ...call: CallArgum
     logInIfNeeded(error);
     throw error;
   }
+}
+
+/** The HTML with which every page begins. */
+export async function fetchFirstPage(signal: AbortSignal): Promise<string> {
+  const response = await fetch(`${basePath}/`, { signal }).catch(() => null);
+  if (response?.ok) return response.text();
+  throw new ApiError('UNREACHABLE', 'the dashboard does not answer');
 }

@@ -1,7 +1,8 @@
 // A button that deletes an offline host, after a confirmation.
 import { createSignal, type JSX, onMount, Show } from 'solid-js';
 import { Portal } from 'solid-js/web';
-import { messageOf, request } from './api.ts';
+import { createChange, unlessGone } from '../answers/change.ts';
+import { request } from './api.ts';
 import { Problem } from './problem.tsx';
 import { may } from '../store/session.ts';
 import { hostName } from '../store/host.ts';
@@ -36,17 +37,14 @@ export function DeleteHost(props: DeleteHostProps & { class?: string; children: 
 
 function ConfirmDialog(props: DeleteHostProps & { onClose: () => void }) {
   let dialog!: HTMLDialogElement;
-  const [problem, setProblem] = createSignal<string | null>(null);
+  const deletion = createChange(() =>
+    request('DELETE /api/v1/hosts/{id}', { params: { id: props.hostId } }).catch(unlessGone),
+  );
   onMount(() => dialog.showModal());
 
   async function remove(event: Event): Promise<void> {
     event.preventDefault();
-    try {
-      await request('DELETE /api/v1/hosts/{id}', { params: { id: props.hostId } });
-    } catch (error) {
-      setProblem(messageOf(error));
-      return;
-    }
+    if ((await deletion.run()) === undefined) return;
     dialog.close();
     props.onDeleted();
   }
@@ -55,12 +53,12 @@ function ConfirmDialog(props: DeleteHostProps & { onClose: () => void }) {
     <dialog ref={dialog} onClose={() => props.onClose()}>
       <h2>Delete {hostName(props.hostId)}?</h2>
       <p>This also deletes its rows. If the host reports again, it reappears.</p>
-      <Problem text={problem()} />
+      <Problem text={deletion.problem()} />
       <form method="dialog" onSubmit={(event) => void remove(event)}>
         <button type="button" onClick={() => dialog.close()}>
           Cancel
         </button>
-        <button type="submit" class="primary">
+        <button type="submit" class="primary" aria-busy={deletion.isUnderWay()}>
           Delete
         </button>
       </form>

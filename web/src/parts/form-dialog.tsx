@@ -2,7 +2,7 @@
 import { createSignal, For, type JSX, onMount, Show } from 'solid-js';
 import { Portal } from 'solid-js/web';
 import { type Attempt, createChange } from '../answers/change.ts';
-import type { Labels } from '../answers/words.ts';
+import { inPlainWords, type Labels } from '../answers/words.ts';
 import type { Json } from './api.ts';
 import { count } from './format.ts';
 import { Problem } from './problem.tsx';
@@ -46,7 +46,7 @@ export function FormDialog(props: {
   const saving = createChange((_: void, attempt) => props.save(attempt), props.labels);
   const { problem } = saving;
   const [saved, setSaved] = createSignal<Saved | null>(null);
-  const warnings = () => saved()?.warnings ?? [];
+  const warnings = () => saved()?.warnings.map((text) => inPlainWords(text, props.labels)) ?? [];
   onMount(() => dialog.showModal());
 
   async function submit(event: Event): Promise<void> {

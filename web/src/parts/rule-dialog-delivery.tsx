@@ -1,6 +1,8 @@
 // The fields of the rule's dialog that say what its alerts read, and who gets them.
-import { createSignal, For, Show } from 'solid-js';
-import { type Json, request } from './api.ts';
+import { For, Show } from 'solid-js';
+import { lastValue } from '../answers/answer.ts';
+import { noteOf } from '../answers/answered.tsx';
+import { createRouteAnswer } from '../answers/read.ts';
 
 export interface Delivery {
   readonly severity: string;
@@ -17,20 +19,17 @@ export function DeliveryFields(props: {
   hasSeverity: boolean;
   onChange: (changes: Partial<Delivery>) => void;
 }) {
-  const [receivers, setReceivers] = createSignal<readonly Json<'Receiver'>[] | null>(null);
-  const [problem, setProblem] = createSignal('');
-  request('GET /api/v1/alerts/receivers').then(
-    (answer) => setReceivers(answer.receivers.filter(({ kind }) => kind !== 'heartbeat')),
-    () => setProblem('The receivers cannot be listed at the moment.'),
-  );
+  const listed = createRouteAnswer('GET /api/v1/alerts/receivers');
+  const receivers = () => lastValue(listed())?.receivers.filter(({ kind }) => kind !== 'heartbeat');
   // Names of receivers have no commas. A rule that names several keeps them as one choice.
   const first = props.value.to.join(', ');
   const choices = () => [...new Set(['', first, ...(receivers() ?? []).map(({ name }) => name)])];
   function note(): string {
+    if (listed().state !== 'fresh') return noteOf(listed(), 'the receivers');
     if (receivers()?.length === 0)
       return 'There is no receiver yet, so nobody is notified. Add one on the page Alerts.';
     const choosy = receivers()?.find(({ name, match }) => match !== undefined && props.value.to.includes(name));
-    return choosy === undefined ? problem() : `${choosy.name} gets this alert only if it fits that receiver's filter.`;
+    return choosy === undefined ? '' : `${choosy.name} gets this alert only if it fits that receiver's filter.`;
   }
   return (
     <>

@@ -3,9 +3,14 @@
 import { createEffect, createMemo, createSignal, For, lazy, onCleanup, onMount, Show, untrack } from 'solid-js';
 import { Portal } from 'solid-js/web';
 import { testedText } from '../../../src/core/alerts/rules/tested-text.ts';
-import { reloadAlerts, type Rule } from '../store/alerts.ts';
+import { type Answer, freshValue } from '../answers/answer.ts';
+import { noteOf } from '../answers/answered.tsx';
+import { createChange } from '../answers/change.ts';
+import { createRouteAnswer } from '../answers/read.ts';
+import { Guarded } from '../frame/recovery.tsx';
+import type { Rule } from '../store/alerts.ts';
 import { mainMetrics, type Metric, metricOf } from '../store/metrics.ts';
-import { type Json, ApiError, messageOf, request } from './api.ts';
+import { type Json, ApiError, request } from './api.ts';
 import { longDuration, spanText } from './format.ts';
 import { Problem } from './problem.tsx';
 import { type Delivery, DeliveryFields } from './rule-dialog-delivery.tsx';
@@ -42,6 +47,7 @@ type Condition = 'above' | 'below' | 'there';
 const SPANS = ['0s', '30s', '1m', '2m', '5m', '10m', '30m'];
 const SPAN_WORDS: Readonly<Record<string, string>> = { '0s': 'a moment' };
 const TEST_AFTER_MS = 500;
+const TEST_PATIENCE_MS = 30_000;
 const NAMED_HOSTS = 5;
 
 /** Facts, such as `vedette.host.offline`, are values that the brokers know themselves. They keep no history of them. */
@@ -53,6 +59,20 @@ function summaryOf(tested: Tested, { promql, together }: Json<'NewRule'>): strin
   const more = names.length > NAMED_HOSTS ? ` and ${names.length - NAMED_HOSTS} more` : '';
   const subjects = names.length === 0 ? '' : `, for ${names.slice(0, NAMED_HOSTS).join(', ')}${more}`;
   return `${testedText(tested, { promql, together, period: 'day', durationText: longDuration })}${subjects}.`;
+}
+
+/** Tests a rule on the last day's data, once it has not changed for a moment. */
+function createRuleTest(rule: () => Json<'NewRule'> | null): () => Answer<Tested> {
+  const [call, setCall] = createSignal<{ body: Json<'NewRule'> & { since: string } } | null>(null);
+  createEffect(() => {
+    const given = rule();
+    setCall(null);
+    if (given === null || given.promql === '' || isFact(given.metric ?? '')) return;
+    const timer = setTimeout(() => setCall({ body: { ...given, since: '1d' } }), TEST_AFTER_MS);
+    onCleanup(() => clearTimeout(timer));
+  });
+  // The summary of a test says by itself what it lacks.
+  return createRouteAnswer('POST /api/v1/alerts/test', { call, patienceMs: TEST_PATIENCE_MS, doubt: () => undefined });
 }
 
 export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
@@ -98,8 +118,6 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
   const { severity = 'warning', message = '', to = [] } = before ?? {};
   const [delivery, setDelivery] = createSignal<Delivery>({ severity, message, to });
   const macros = createMemo(() => fixMacros(promql() ?? '', props.start.rangeSeconds));
-  const [tested, setTested] = createSignal<Tested | null>(null);
-  const [problem, setProblem] = createSignal<string | null>(null);
   onMount(() => dialog.showModal());
 
   const conditions = (): Condition[] => (promql() === null ? ['above', 'below'] : ['above', 'below', 'there']);
@@ -137,24 +155,8 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
     return ruleName([metric().id, hosts().join('-') || 'any', when(), String(threshold())]);
   };
 
-  // Tests the rule on the last day's data, once the sentence has not changed for a moment.
-  createEffect(() => {
-    const body = { ...rule(), since: '1d' };
-    setTested(null);
-    setProblem(null);
-    if (inputError() !== null || body.promql === '' || isFact(body.metric ?? '')) return;
-    let isOutdated = false;
-    const timer = setTimeout(() => {
-      request('POST /api/v1/alerts/test', { body }).then(
-        (answer) => !isOutdated && setTested(answer),
-        (error: Error) => !isOutdated && setProblem(error.message),
-      );
-    }, TEST_AFTER_MS);
-    onCleanup(() => {
-      isOutdated = true;
-      clearTimeout(timer);
-    });
-  });
+  const test = createRuleTest(() => (inputError() === null ? rule() : null));
+  const tested = () => freshValue(test()) ?? null;
 
   const testSummary = () => {
     const answer = tested();
@@ -162,21 +164,18 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
     return answer === null || inputError() !== null ? '' : summaryOf(answer, rule());
   };
 
+  const saving = createChange(async (_: void, { isRepeat }) => {
+    // With version 0, a new rule never replaces another one that has the same name.
+    const version = before === undefined ? 0 : props.start.version;
+    const body = { ...rule(), ...delivery(), ...(version !== undefined && { version }) };
+    await request('PUT /api/v1/alerts/rules/{name}', { params: { name: name() }, body }).catch((error: unknown) => {
+      const isTaken = before === undefined && !isRepeat && error instanceof ApiError && error.code === 'ABORTED';
+      throw isTaken ? new Error(`There is already a rule ${name()}. You can edit it on the Alerts page.`) : error;
+    });
+  });
   async function save(event: Event): Promise<void> {
     event.preventDefault();
-    if (inputError() !== null) return;
-    try {
-      // With version 0, a new rule never replaces another one that has the same name.
-      const version = before === undefined ? 0 : props.start.version;
-      const body = { ...rule(), ...delivery(), ...(version !== undefined && { version }) };
-      await request('PUT /api/v1/alerts/rules/{name}', { params: { name: name() }, body });
-    } catch (error) {
-      const isTaken = before === undefined && error instanceof ApiError && error.code === 'ABORTED';
-      setProblem(isTaken ? `There is already a rule ${name()}. You can edit it on the Alerts page.` : messageOf(error));
-      return;
-    }
-    dialog.close();
-    await reloadAlerts();
+    if (inputError() === null && (await saving.run())) dialog.close();
   }
 
   /** A field that keeps what is typed, such as `0.`, which is not a number yet. It shows changes of `value` only while `follows` is true. */
@@ -288,11 +287,13 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
             )}
           </Show>
           <Show when={promql() !== null || !isFact(metric().selector)}>
-            <RuleChart rule={rule()} />
+            <Guarded>
+              <RuleChart rule={rule()} />
+            </Guarded>
           </Show>
           <p class="muted small guess">{testSummary()}</p>
           <For each={tested()?.warnings}>{(warning) => <p class="small warning">{warning}</p>}</For>
-          <Problem text={inputError() ?? problem()} />
+          <Problem text={inputError() ?? saving.problem() ?? noteOf(test(), 'the test of the rule')} />
           <div class="choices-row">
             <button type="button" class="plain" onClick={() => setPromql(promql() === null ? '' : null)}>
               {promql() === null ? 'Write PromQL' : 'Choose a metric'}
@@ -300,7 +301,7 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
             <button type="button" onClick={() => dialog.close()}>
               Cancel
             </button>
-            <button type="submit" class="primary">
+            <button type="submit" class="primary" aria-busy={saving.isUnderWay()}>
               Save rule
             </button>
           </div>

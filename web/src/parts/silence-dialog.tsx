@@ -13,6 +13,7 @@ const TIMES = [
   ['later', 'Later'],
   ['weekly', 'Every week'],
 ] as const;
+const LABELS = { hosts: 'Hosts', rules: 'Rules', for: 'For', 'weekly.zone': 'Time zone', why: 'Why' };
 
 export function SilenceDialog(props: { hosts: string; onClose: () => void }) {
   const [time, setTime] = createSignal<(typeof TIMES)[number][0]>('now');
@@ -39,7 +40,7 @@ export function SilenceDialog(props: { hosts: string; onClose: () => void }) {
   }
 
   return (
-    <FormDialog title="Silence alerts" action="Silence" save={save} onClose={props.onClose}>
+    <FormDialog title="Silence alerts" action="Silence" save={save} labels={LABELS} onClose={props.onClose}>
       <Field label="Hosts" hint="all; or db-*, web-1" {...bound('hosts')} />
       <div class="pair">
         <Field label="Rules" hint="all; or cpu-high" {...bound('rules')} />

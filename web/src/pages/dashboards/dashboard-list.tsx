@@ -27,7 +27,7 @@ export function DashboardList() {
       <div class="head">
         <h1>Dashboards</h1>
         <Show when={may('operator')}>
-          <ImportButton listed={all()} onDone={() => void listed.refresh()} />
+          <ImportButton listed={all()} />
         </Show>
         <Show when={all().length > 0}>
           <div class="controls">

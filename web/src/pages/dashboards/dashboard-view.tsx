@@ -1,7 +1,9 @@
 // One dashboard. Its panels share the hosts, the variables, the range, the cursor and the zoom. With `?edit=1`, they can be changed.
-import { Show } from 'solid-js';
+import { createMemo, Show } from 'solid-js';
 import './dashboards.css';
 import type { Panel } from '../../../../src/core/features/saved-dashboards/model.ts';
+import { lastValue } from '../../answers/answer.ts';
+import { Answered } from '../../answers/answered.tsx';
 import { createPageView, TimeControls } from '../../charts/time-controls.tsx';
 import { WINDOWS } from '../../charts/windows.ts';
 import { WhatChanged } from '../../explain/what-changed.tsx';
@@ -11,35 +13,46 @@ import { Markdown } from '../../panels/panel-text.tsx';
 import { secondsOf } from '../../parts/format.ts';
 import { may } from '../../store/session.ts';
 import { createChosenHosts, HostsField } from './chosen-hosts.tsx';
-import { createChosenVariables } from './chosen-variables.ts';
+import { byContent, createChosenVariables } from './chosen-variables.ts';
 import { createEditor } from './editor.tsx';
 import { PanelGrid } from './panel-grid.tsx';
-import { createStored, type Dashboard, fetchDashboard, type Stored } from './stored.ts';
+import { createStored, type Dashboard } from './stored.ts';
 import { VariableBar } from './variable-bar.tsx';
-import { Problem } from '../../parts/problem.tsx';
 
 export function DashboardView(props: { id: string }) {
-  const stored = createStored(() => fetchDashboard(props.id));
+  const stored = createStored(props.id);
+  const shown = createMemo(() => lastValue(stored()), undefined, byContent);
+  // The panels have answers of their own, so they must not look old only because the dashboard is.
   return (
     <>
-      <Show when={stored.isMissing()}>
-        <section class="card empty">
-          <h2>There is no dashboard {props.id}</h2>
-          <p class="muted">
-            <a href={link('/dashboards')}>All dashboards</a>
-          </p>
-        </section>
-      </Show>
-      <Problem text={stored.isMissing() ? null : stored.problem()} />
+      <Answered
+        answer={stored()}
+        what="the dashboard"
+        isNone={(found) => found === null}
+        none={<Missing name={props.id} />}
+      >
+        {() => null}
+      </Answered>
       {/* A view has one default window, so a new window needs a new view. */}
-      <Show when={stored.answer()?.window} keyed>
+      <Show when={shown()?.window} keyed>
         {(_window) => (
-          <Show when={stored.answer()}>{(dashboard) => <Board dashboard={dashboard()} stored={stored} />}</Show>
+          <Show when={shown()}>
+            {(dashboard) => <Board dashboard={dashboard()} isFresh={stored().state === 'fresh'} />}
+          </Show>
         )}
       </Show>
     </>
   );
 }
+
+const Missing = (props: { name: string }) => (
+  <section class="card empty">
+    <h2>There is no dashboard {props.name}</h2>
+    <p class="muted">
+      <a href={link('/dashboards')}>All dashboards</a>
+    </p>
+  </section>
+);
 
 const followsHosts = ({ queries }: Panel): boolean => queries.some(({ promql }) => usesHosts(promql));
 
@@ -51,12 +64,12 @@ function takeGrafanaRange(): void {
   setQuery({ window: `${window}`, from: null, to: null }, 'replace');
 }
 
-function Board(props: { dashboard: Dashboard; stored: Stored }) {
+function Board(props: { dashboard: Dashboard; isFresh: boolean }) {
   takeGrafanaRange();
   const view = createPageView(undefined, undefined, secondsOf(props.dashboard.window));
   const hosts = createChosenHosts(() => props.dashboard.hosts);
   const variables = createChosenVariables(() => props.dashboard.variables ?? [], view, hosts);
-  const editor = createEditor(() => props.dashboard, props.stored, { view, hosts, variables });
+  const editor = createEditor(() => props.dashboard, { view, hosts, variables });
   const hasHosts = () =>
     variables.get('hosts') === undefined &&
     (props.dashboard.panels.some(followsHosts) || variables.all().some((one) => usesHosts(one.variable.query ?? '')));
@@ -89,7 +102,7 @@ function Board(props: { dashboard: Dashboard; stored: Stored }) {
       </Show>
       <VariableBar variables={variables} />
       <editor.Bar />
-      <Show when={props.dashboard.panels.length === 0}>
+      <Show when={props.isFresh && props.dashboard.panels.length === 0}>
         <section class="card empty">
           <h2>This dashboard has no panels</h2>
           <Show when={may('operator')}>
@@ -99,7 +112,7 @@ function Board(props: { dashboard: Dashboard; stored: Stored }) {
           </Show>
         </section>
       </Show>
-      <div class="dashboard" aria-busy={props.stored.isChanging()}>
+      <div class="dashboard" aria-busy={editor.isChanging()}>
         <PanelGrid panels={props.dashboard.panels} board={{ view, hosts, variables, tools: editor.tools }} />
       </div>
       <WhatChanged view={view} hosts={isOfHosts() ? hosts.names() : []} />

@@ -1,11 +1,15 @@
 // Edit: the buttons that change a dashboard, its panels and its variables. Each change is saved at once, and keeps all other fields.
 import { type Accessor, createMemo, createSignal, For, type JSX, Show } from 'solid-js';
 import type { Panel, Variable } from '../../../../src/core/features/saved-dashboards/model.ts';
+import { variablesIn } from '../../../../src/core/features/saved-dashboards/variables.ts';
+import { fresh } from '../../answers/answer.ts';
+import { confirmDeletion, createChange } from '../../answers/change.ts';
 import type { TimeView } from '../../charts/time-view.ts';
-import { go, link, path, query, setQuery } from '../../frame/address.ts';
+import { go, link, query, setQuery } from '../../frame/address.ts';
 import { whenOf } from '../../panels/explore-link.tsx';
 import { explorePath } from '../../panels/panel-spec.ts';
 import { DeleteButton } from '../../parts/delete-button.tsx';
+import { Problem } from '../../parts/problem.tsx';
 import { may } from '../../store/session.ts';
 import type { ChosenHosts } from './chosen-hosts.tsx';
 import type { ChosenVariables } from './chosen-variables.ts';
@@ -13,8 +17,9 @@ import { changed } from './fill-panel.ts';
 import { moved, replaced } from './layout.ts';
 import { PanelDialog } from './panel-dialog.tsx';
 import { SettingsDialog } from './settings-dialog.tsx';
-import { type Dashboard, deleteDashboard, type Stored, saveDashboard } from './stored.ts';
+import { type Dashboard, deleteDashboard, saveDashboard } from './stored.ts';
 import { VariableDialog } from './variable-dialog.tsx';
+import { namesUsedBy } from './variable-options.ts';
 
 interface Shown {
   readonly view: TimeView;
@@ -27,18 +32,33 @@ type Dialog = (props: { before: Dashboard; onClose: () => void }) => JSX.Element
 
 interface Editing {
   readonly dashboard: Accessor<Dashboard>;
-  readonly save: (changes: Partial<Dashboard>) => Promise<void>;
+  readonly save: (changes: Partial<Dashboard>) => Promise<unknown>;
   readonly open: (dialog: Dialog) => void;
   readonly inExplore: (panel?: Panel) => string;
 }
 
-export function createEditor(dashboard: Accessor<Dashboard>, stored: Stored, { view, hosts, variables }: Shown) {
-  const [{ name }, ownPath] = [dashboard(), path()];
+/** Names what uses a variable, in a sentence. */
+function usersOf({ name }: Variable, { panels, variables = [] }: Dashboard): string[] {
+  const users = [
+    ...panels.flatMap((panel, at) =>
+      panel.repeat === name || variablesIn(JSON.stringify(panel)).includes(name)
+        ? panel.title || `panel ${at + 1}`
+        : [],
+    ),
+    ...variables.flatMap((other) => (namesUsedBy(other).includes(name) ? `$${other.name}` : [])),
+  ];
+  return users.length === 0 ? [] : [`It is used by: ${users.join(', ')}.`];
+}
+
+export function createEditor(dashboard: Accessor<Dashboard>, { view, hosts, variables }: Shown) {
+  const { name } = dashboard();
+  // All buttons share one change, because a second one would have the old version.
+  const saving = createChange((next: Dashboard) => saveDashboard(name, next));
   const isOn = createMemo(() => query('edit') !== null && may('operator'));
   const [opened, setOpened] = createSignal<{ Dialog: Dialog; before: Dashboard } | null>(null);
   const editing: Editing = {
     dashboard,
-    save: (changes) => stored.change(() => saveDashboard(name, { ...dashboard(), ...changes })),
+    save: (changes) => saving.run({ ...dashboard(), ...changes }),
     open: (Dialog) => setOpened({ Dialog, before: dashboard() }),
     // The queries keep their variables. save-panel.tsx reads the further parameters.
     inExplore(panel) {
@@ -48,25 +68,19 @@ export function createEditor(dashboard: Accessor<Dashboard>, stored: Stored, { v
       return `${explorePath({ queries: [], ...panel, hosts: hosts.text() }, whenOf(view))}&${more}`;
     },
   };
+  const deletion = createChange(() => deleteDashboard(name).then(() => go('/dashboards')));
   const remove = () =>
-    confirm(`Delete the dashboard ${name}?`) &&
-    void stored.change(() => deleteDashboard(name).then(() => go('/dashboards')));
+    !deletion.isUnderWay() && confirmDeletion(`Delete the dashboard ${name}?`) && void deletion.run();
   const editVariable = (variable?: Variable) =>
     editing.open((props) => (
       <VariableDialog {...props} variable={variable} chosen={variables.get(variable?.name ?? '')?.selected() ?? []} />
     ));
-  function removeVariable(variable: Variable): Promise<void> {
-    const next = changed(dashboard(), { variables: dashboard().variables?.filter((one) => one !== variable) });
-    return stored.change(() => saveDashboard(name, next));
-  }
-  function close(): void {
-    setOpened(null);
-    // After a new name, the page is that of another dashboard.
-    if (path() === ownPath) void stored.load();
-  }
+  const removeVariable = (variable: Variable) =>
+    saving.run(changed(dashboard(), { variables: dashboard().variables?.filter((one) => one !== variable) }));
 
   const Bar = () => (
     <>
+      <Problem text={saving.problem() ?? deletion.problem()} />
       <Show when={isOn()}>
         <div class="card dashboard-tools">
           <a href={link(editing.inExplore())}>Add a panel</a>
@@ -83,6 +97,7 @@ export function createEditor(dashboard: Accessor<Dashboard>, stored: Stored, { v
                   needs="operator"
                   label={`Remove $${variable.name}`}
                   question={`Remove the variable $${variable.name}?`}
+                  dependents={fresh(usersOf(variable, dashboard()))}
                   onDelete={() => removeVariable(variable)}
                 />
               </span>
@@ -91,20 +106,21 @@ export function createEditor(dashboard: Accessor<Dashboard>, stored: Stored, { v
           <button type="button" onClick={() => editing.open(SettingsDialog)}>
             Settings
           </button>
-          <button type="button" onClick={remove}>
+          <button type="button" aria-busy={deletion.isUnderWay()} onClick={remove}>
             Delete the dashboard
           </button>
           <span class="muted small">Each change is saved at once.</span>
         </div>
       </Show>
       <Show when={opened()} keyed>
-        {({ Dialog, before }) => <Dialog before={before} onClose={close} />}
+        {({ Dialog, before }) => <Dialog before={before} onClose={() => setOpened(null)} />}
       </Show>
     </>
   );
   return {
     Bar,
     isOn,
+    isChanging: saving.isUnderWay,
     inExplore: editing.inExplore,
     toggle: () => setQuery({ edit: isOn() ? null : '1' }, 'replace'),
     tools: (panel: Accessor<Panel>) => (

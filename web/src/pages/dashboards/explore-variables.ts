@@ -1,7 +1,8 @@
 // The variables of the dashboard whose panel Explore edits, so that its queries keep them: `/explore?q=up{job="$job"}&dashboard=NAME`.
-import { createSignal } from 'solid-js';
 import type { Variable } from '../../../../src/core/features/saved-dashboards/model.ts';
 import { fillVariables } from '../../../../src/core/features/saved-dashboards/variables.ts';
+import { lastValue } from '../../answers/answer.ts';
+import { createAnswer } from '../../answers/read.ts';
 import type { TimeView } from '../../charts/time-view.ts';
 import { query } from '../../frame/address.ts';
 import { usesHosts } from '../../panels/hosts-variable.ts';
@@ -12,17 +13,17 @@ import { fetchDashboard } from './stored.ts';
 
 export function createExploreVariables(view: TimeView, hosts: ChosenHosts) {
   const name = query('dashboard');
-  const [written, setWritten] = createSignal<readonly Variable[] | null>(name === null ? [] : null);
-  // Without the dashboard, the queries run as they are written. Saving reports the error.
-  if (name !== null)
-    fetchDashboard(name).then(
-      ({ variables = [] }) => setWritten(variables),
-      () => setWritten([]),
-    );
+  const stored = createAnswer({ input: () => name, ask: (asked: string, signal) => fetchDashboard(asked, signal) });
+  /** Null until they are known. Without the dashboard, the queries run as they are written. */
+  function written(): readonly Variable[] | null {
+    const found = name === null ? null : lastValue(stored());
+    return found === undefined ? null : (found?.variables ?? []);
+  }
   const variables = createChosenVariables(() => written() ?? [], view, hosts);
   const fillQuery = (promql: string) => hosts.fillQuery(fillVariables(promql, variables.values(), 'query'));
   return {
     ...variables,
+    stored,
     fillQuery,
     fill: (queries: readonly PanelQuery[]): PanelQuery[] =>
       queries.map((one) => ({ ...one, promql: fillQuery(one.promql), written: one.promql })),

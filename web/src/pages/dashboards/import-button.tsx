@@ -3,7 +3,7 @@ import { createSignal, onCleanup, Show } from 'solid-js';
 import type { Json } from '../../parts/api.ts';
 import { ImportDialog } from './import-dialog.tsx';
 
-export function ImportButton(props: { listed: Json<'DashboardList'>['dashboards']; onDone: () => void }) {
+export function ImportButton(props: { listed: Json<'DashboardList'>['dashboards'] }) {
   let input!: HTMLInputElement;
   const [files, setFiles] = createSignal<readonly File[] | null>(null);
   const [isOver, setOver] = createSignal(false);
@@ -23,7 +23,6 @@ export function ImportButton(props: { listed: Json<'DashboardList'>['dashboards'
   function close(): void {
     setFiles(null);
     input.value = '';
-    props.onDone();
   }
 
   return (

@@ -1,7 +1,8 @@
 // Shows what the dropped files hold, and saves it. A saved dashboard is replaced only if the user says so.
 import { createSignal, For, onCleanup, Show } from 'solid-js';
+import { problemOf } from '../../answers/words.ts';
 import { go } from '../../frame/address.ts';
-import { ApiError, type Json, messageOf } from '../../parts/api.ts';
+import { ApiError, isTransient, type Json } from '../../parts/api.ts';
 import { Checkbox } from '../../parts/checkbox.tsx';
 import { Field, FormDialog } from '../../parts/form-dialog.tsx';
 import { count } from '../../parts/format.ts';
@@ -17,6 +18,7 @@ function createItem(dropped: Dropped, listed: () => Listed) {
   const [agreed, setAgreed] = createSignal<Listed[number]>();
   const [problem, setProblem] = createSignal('');
   const [isSaved, setSaved] = createSignal(false);
+  let isRepeat = false;
   const existing = () => listed().find((one) => one.name === name().trim());
   const replaces = () => agreed()?.name === name().trim();
 
@@ -26,8 +28,11 @@ function createItem(dropped: Dropped, listed: () => Listed) {
       await saveDashboard(name().trim(), { ...dropped.dashboard, version });
       setSaved(true);
     } catch (error) {
-      const isTaken = version === 0 && error instanceof ApiError && error.code === 'ABORTED';
-      setProblem(isTaken ? 'This name is taken. Choose another one, or replace that dashboard.' : messageOf(error));
+      const isTaken = version === 0 && !isRepeat && error instanceof ApiError && error.code === 'ABORTED';
+      setProblem(
+        isTaken ? 'This name is taken. Choose another one, or replace that dashboard.' : problemOf(error, {}, isRepeat),
+      );
+      isRepeat ||= isTransient(error);
     }
   }
   const View = () => (

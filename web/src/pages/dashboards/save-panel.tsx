@@ -3,12 +3,14 @@
 //   /explore?q=…&dashboard=NAME&panel=2&version=17&title=…
 import { createSignal, For, Show } from 'solid-js';
 import type { Panel } from '../../../../src/core/features/saved-dashboards/model.ts';
+import { lastValue } from '../../answers/answer.ts';
+import type { Attempt } from '../../answers/change.ts';
+import { createRouteAnswer } from '../../answers/read.ts';
 import type { TimeView } from '../../charts/time-view.ts';
 import { go, query } from '../../frame/address.ts';
 import { usesHosts, withHostsVariable } from '../../panels/hosts-variable.ts';
 import { type PanelSpec, QUERIES_MAX } from '../../panels/panel-spec.ts';
 import { readQuery } from '../../panels/read-query.ts';
-import { request } from '../../parts/api.ts';
 import { Checkbox } from '../../parts/checkbox.tsx';
 import { Field, FormDialog } from '../../parts/form-dialog.tsx';
 import { listIn } from './chosen-hosts.tsx';
@@ -23,6 +25,10 @@ function withLook(old: Panel, { kind = 'chart', unit }: PanelSpec): Panel {
   return query('as') === old.kind ? panel : withKind(panel, kind);
 }
 
+/** Tells a panel again after the brokers have stored it, and filled in its defaults. */
+const markOf = ({ title, queries }: Panel): string =>
+  JSON.stringify([title.trim(), ...queries.map(({ promql }) => promql.trim())]);
+
 export function SavePanel(props: { spec: PanelSpec; view: TimeView; variables: ChosenVariables; onClose: () => void }) {
   const queries = props.spec.queries.filter(({ promql }) => promql.trim() !== '');
   const texts = queries.map(({ promql }) => promql);
@@ -31,12 +37,8 @@ export function SavePanel(props: { spec: PanelSpec; view: TimeView; variables: C
   const hasVariable = texts.some(usesHosts);
   const namesHosts = texts.some((text) => /\binstance\s*=/.test(text));
 
-  const [names, setNames] = createSignal<readonly string[] | null>(null);
-  const listed = request('GET /api/v1/dashboards').then(({ dashboards }) =>
-    setNames(dashboards.map((one) => one.name)),
-  );
-  // Saving reports the error.
-  listed.catch(() => {});
+  const listed = createRouteAnswer('GET /api/v1/dashboards', { everyMs: 10_000 });
+  const names = () => lastValue(listed())?.dashboards.map((one) => one.name);
   const [name, setName] = createSignal(origin);
   const [title, setTitle] = createSignal(query('title') ?? '');
   const [follows, setFollows] = createSignal(!namesHosts && edited === null && props.variables.all().length === 0);
@@ -47,7 +49,9 @@ export function SavePanel(props: { spec: PanelSpec; view: TimeView; variables: C
   const isNew = () => name().trim() !== '' && names()?.includes(name().trim()) === false;
   const mayReplace = () => edited !== null && name().trim() === origin && !isNew();
 
-  async function save(): Promise<string[]> {
+  let sent: { target: string; version: number; mark: string } | undefined;
+
+  async function save({ isRepeat }: Attempt): Promise<string[]> {
     const drawn = queries.map(({ promql, name: seriesName }) => ({
       promql: follows() ? withHostsVariable(promql) : promql,
       ...(seriesName && { name: seriesName }),
@@ -56,10 +60,20 @@ export function SavePanel(props: { spec: PanelSpec; view: TimeView; variables: C
       ...withLook(withQueries(old, drawn, QUERIES_MAX), props.spec),
       title: title(),
     });
-    const panel = panelFrom({ title: '', kind: 'chart', queries: [] });
     const target = name().trim();
-    await listed;
-    if (isNew()) {
+    const before = isNew() && !isRepeat ? null : await fetchDashboard(target);
+    // If the answer to an earlier attempt was lost, its panel may be there already.
+    const isSaved = isRepeat && sent?.target === target && sent.version !== (before?.version ?? 0);
+    const own = isSaved ? before?.panels.findLast((one) => markOf(one) === sent?.mark) : undefined;
+    const at = own === undefined && mayReplace() && replaces() ? edited : null;
+    if (before !== null && at !== null && `${before.version}` !== query('version'))
+      throw new Error(
+        `${target} has changed since you opened this panel. Save it as a further panel, and then remove the one that you do not need.`,
+      );
+    const old = own ?? before?.panels[at ?? -1];
+    const panel = panelFrom(old ?? { title: '', kind: 'chart', queries: [] });
+    if (own === undefined) sent = { target, version: before?.version ?? 0, mark: markOf(panel) };
+    if (before === null) {
       const preset = follows() || hasVariable ? listIn(hosts()) : [];
       const variables = props.variables.all().map(({ variable }) => variable);
       await saveDashboard(target, {
@@ -70,14 +84,7 @@ export function SavePanel(props: { spec: PanelSpec; view: TimeView; variables: C
         version: 0,
       });
     } else {
-      const before = await fetchDashboard(target);
-      const at = mayReplace() && replaces() ? edited : null;
-      if (at !== null && `${before.version}` !== query('version'))
-        throw new Error(
-          `${target} has changed since you opened this panel. Save it as a further panel, and then remove the one that you do not need.`,
-        );
-      const old = before.panels[at ?? -1];
-      const panels = old === undefined ? added(before.panels, panel) : replaced(before.panels, old, panelFrom(old));
+      const panels = old === undefined ? added(before.panels, panel) : replaced(before.panels, old, panel);
       await saveDashboard(target, { ...before, panels });
     }
     const chosen = new URLSearchParams(target === origin ? props.variables.parameters() : []);

@@ -1,5 +1,7 @@
 // The name, the title and the description of a dashboard, and the hosts and the window that it opens with.
 import { createSignal } from 'solid-js';
+import { isSameJson } from '../../../../src/core/base/collections.ts';
+import type { Attempt } from '../../answers/change.ts';
 import { go } from '../../frame/address.ts';
 import { ApiError } from '../../parts/api.ts';
 import { Field, FormDialog } from '../../parts/form-dialog.tsx';
@@ -15,16 +17,17 @@ export function SettingsDialog(props: { before: Dashboard; onClose: () => void }
   const [hosts, setHosts] = createSignal(before.hosts.join(', '));
   const [window, setWindow] = createSignal(before.window);
 
-  async function save(): Promise<string[]> {
+  async function save({ isRepeat }: Attempt): Promise<string[]> {
     const settings = { description: description(), hosts: listIn(hosts()), window: window() };
     const bodyOf = (old: Dashboard): Dashboard => ({ ...changed(old, { title: title().trim() }), ...settings });
     const newName = name().trim();
     if (newName === before.name) return saveDashboard(newName, bodyOf(before)).then(() => []);
     // The old one is deleted, so the new one gets all that it has now.
-    const renamed = { ...bodyOf(await fetchDashboard(before.name)), name: newName, version: 0 };
-    await saveDashboard(newName, renamed).catch((error: unknown) => {
-      const isTaken = error instanceof ApiError && error.code === 'ABORTED';
-      throw isTaken ? new Error(`There is a dashboard ${newName} already.`) : error;
+    const renamed = { ...bodyOf((await fetchDashboard(before.name)) ?? before), name: newName, version: 0 };
+    await saveDashboard(newName, renamed).catch(async (error: unknown) => {
+      if (!(error instanceof ApiError && error.code === 'ABORTED')) throw error;
+      const isOwnCopy = isRepeat && isSameJson((await fetchDashboard(newName))?.panels, renamed.panels);
+      if (!isOwnCopy) throw new Error(`There is a dashboard ${newName} already.`);
     });
     await deleteDashboard(before.name);
     go(dashboardPath(newName));

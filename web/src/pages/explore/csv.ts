@@ -5,8 +5,39 @@ import { labelNames, labelOf, type Result } from '../../panels/results.ts';
 const textCell = (text: string): string =>
   `"${(/^(?:[\t\r\n]|\s*[=+\-@＝＋－＠])/.test(text) ? `'${text}` : text).replaceAll('"', '""')}"`;
 
+/** How a file writes its cells. */
+export interface Dialect {
+  readonly separator: string;
+  readonly timeHeading: string;
+  time(ms: number): string;
+  /** @param text a number as Prometheus's API writes it. */
+  number(text: string): string;
+}
+
+const FOR_PROGRAMS: Dialect = {
+  separator: ',',
+  timeHeading: 'time',
+  time: (ms) => new Date(ms).toISOString(),
+  number: (text) => text.replace('+Inf', 'Inf'),
+};
+
+/** Spreadsheets read numbers by their locale. Where it has a decimal comma, they expect semicolons. They know no time zones. */
+export function forSpreadsheets(locale: string, timeZone: string): Dialect {
+  const hasComma = new Intl.NumberFormat(locale, { numberingSystem: 'latn' }).format(0.5).includes(',');
+  // Swedish writes times as 2027-01-08 16:45:48, which spreadsheets read in every locale.
+  const times = new Intl.DateTimeFormat('sv-SE', { timeZone, dateStyle: 'short', timeStyle: 'medium' });
+  return {
+    separator: hasComma ? ';' : ',',
+    timeHeading: `time (${timeZone})`,
+    time: (ms) => times.format(ms),
+    number: (text) =>
+      Number.isFinite(Number(text)) ? text.replace('.', hasComma ? ',' : '.') : textCell(text.replace('+', '')),
+  };
+}
+
 /** The pieces of the file. The first has a byte order mark, without which Excel does not read UTF-8. */
-export function csvOf(results: readonly Result[]): string[] {
+export function csvOf(results: readonly Result[], dialect = FOR_PROGRAMS): string[] {
+  const { separator } = dialect;
   const labels = labelNames(results.flatMap(({ series }) => series));
   const own = ['time', ...(results.length > 1 ? ['query'] : []), 'value'];
   const unused = (name: string): string =>
@@ -16,14 +47,14 @@ export function csvOf(results: readonly Result[]): string[] {
   const rows = results.flatMap(({ series, type, promql }) =>
     series.map((one) => {
       const texts = [...(results.length > 1 ? [promql] : []), ...labels.map((name) => labelOf(one.labels, name))];
-      const cells = texts.map((text) => `${textCell(text)},`).join('');
+      const cells = texts.map((text) => textCell(text) + separator).join('');
       return one.samples
         .map(([time, value]) => {
-          if (!times.has(time)) times.set(time, new Date(Math.round(time * 1000)).toISOString());
-          return `${times.get(time)},${cells}${type === 'string' ? textCell(value) : value.replace('+Inf', 'Inf')}\r\n`;
+          if (!times.has(time)) times.set(time, dialect.time(Math.round(time * 1000)));
+          return `${times.get(time)}${separator}${cells}${type === 'string' ? textCell(value) : dialect.number(value)}\r\n`;
         })
         .join('');
     }),
   );
-  return [`\uFEFF${[...own.slice(0, -1), ...heads, 'value'].join()}\r\n`, ...rows];
+  return [`\uFEFF${[dialect.timeHeading, ...own.slice(1, -1), ...heads, 'value'].join(separator)}\r\n`, ...rows];
 }

@@ -1,5 +1,7 @@
 // The page "Explore": queries, and their results. The address has all of it (panels/panel-spec.ts), and `apart=1` for a chart for each query.
 import { createEffect, createMemo, createSignal, For, Index, on, Show } from 'solid-js';
+import { lastValue } from '../../answers/answer.ts';
+import { AnswerNote } from '../../answers/answered.tsx';
 import { createPageView, TimeControls } from '../../charts/time-controls.tsx';
 import { WhatChanged } from '../../explain/what-changed.tsx';
 import { link, query, setQuery } from '../../frame/address.ts';
@@ -7,7 +9,7 @@ import { useKeys } from '../../frame/keyboard.ts';
 import { whenOf } from '../../panels/explore-link.tsx';
 import { usesHosts } from '../../panels/hosts-variable.ts';
 import { PanelCards } from '../../panels/panel.tsx';
-import { createPanelData, type PanelAnswer } from '../../panels/panel-data.ts';
+import { createPanelData, type PanelResults } from '../../panels/panel-data.ts';
 import {
   explorePath,
   KINDS,
@@ -38,6 +40,7 @@ import './explore.css';
 import { createNames } from './names.ts';
 import { asWrittenError } from './problems.ts';
 import { QueryField } from './query-field.tsx';
+import { UnknownMetrics } from './unknown-metrics.tsx';
 import { Select } from '../../parts/select.tsx';
 
 const EXAMPLES = [
@@ -53,7 +56,7 @@ const draftOf = (promql: string, [from, to]: readonly [number, number]): RuleDra
 });
 
 /** @param filled the query with the values of its variables. */
-function errorIn(answer: PanelAnswer | null, written: string, filled: string): string {
+function errorIn(answer: PanelResults | undefined, written: string, filled: string): string {
   const result = answer?.results.find(({ promql }) => promql === filled);
   return answer && result ? asWrittenError(written, withMacros(result, answer.grid), result.problem) : '';
 }
@@ -77,6 +80,7 @@ export function Explore() {
     view,
     createMemo(() => variables.knowsAllIn(spec().queries)),
   );
+  const last = () => lastValue(data.answer());
   const [isSaving, setSaving] = createSignal(false);
   /** Empty queries at the end are not in the address. */
   const [rowsWanted, setRowsWanted] = createSignal(1);
@@ -106,14 +110,14 @@ export function Explore() {
     setQuery(queryParameters(others));
     setRowsWanted(Math.max(1, others.length));
   }
-  const errorOf = (text: string) => errorIn(data.answer(), text, variables.fillQuery(text));
+  const errorOf = (text: string) => errorIn(last(), text, variables.fillQuery(text));
   /** An example must not lose the dashboard to which a panel is being added. */
   const ofDashboard = () =>
     query('dashboard') === null ? '' : `&dashboard=${encodeURIComponent(query('dashboard') ?? '')}`;
   /** The lines of another page's chart take one row each, so that the chart stays in sight. */
   const isCompact = ({ promql, name }: PanelQuery) =>
     rows().length > 2 && Boolean(promql && name) && choiceOf(promql) === null;
-  const step = () => data.answer()?.grid.step ?? 0;
+  const step = () => last()?.grid.step ?? 0;
 
   return (
     <div class="explore">
@@ -130,6 +134,7 @@ export function Explore() {
           <TimeControls view={view} />
         </div>
       </div>
+      <AnswerNote answer={variables.stored()} what="the variables of the dashboard" />
       <VariableBar variables={variables} />
       <section class="card queries" aria-label="Queries">
         <Index each={rows()}>
@@ -213,7 +218,7 @@ export function Explore() {
             chosen={spec().unit ?? ''}
             onChoose={(unit) => setQuery({ unit })}
           />
-          <Download answer={data.isOutdated() ? null : data.answer()} onNotes={setNotes} />
+          <Download answer={data.isOutdated() ? undefined : last()} onNotes={setNotes} />
           <Show when={may('operator')}>
             <button
               type="button"
@@ -247,6 +252,7 @@ export function Explore() {
           </section>
         }
       >
+        <UnknownMetrics answer={data.answer()} names={names} />
         <PanelCards
           {...filled()}
           title=""
@@ -256,7 +262,7 @@ export function Explore() {
           isInExplore
           hidesProblems
         />
-        <WhatChanged view={view} hosts={hostsOf(data.answer()?.results ?? [])} />
+        <WhatChanged view={view} hosts={hostsOf(last()?.results ?? [])} />
       </Show>
     </div>
   );

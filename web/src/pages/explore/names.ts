@@ -1,4 +1,5 @@
 // The real names of metrics and labels, and the values of labels, for the builder and the editor.
+import { askOnce } from '../../answers/read.ts';
 import type { TimeView } from '../../charts/time-view.ts';
 import { request } from '../../parts/api.ts';
 
@@ -9,13 +10,12 @@ export interface Names {
 }
 
 const KEPT_MS = 30_000;
-const LISTED_MAX = 20_000;
+export const LISTED_MAX = 20_000;
 /** Lists of a long range would be read from many files. */
 const HOUR = 3600;
 
 /** Lists what has a sample in the last hour of the range. */
 export function createNames(view: TimeView): Names {
-  const lists = new Map<string, Promise<string[]>>();
   function list(name: string | null, metric: string): Promise<string[]> {
     const end = Math.ceil(view.range()[1]);
     const query = {
@@ -23,20 +23,14 @@ export function createNames(view: TimeView): Names {
       ...(metric !== '' && { 'match[]': metric }),
       ...(!view.isLive() && { start: `${end - HOUR}`, end: `${end}` }),
     };
-    const key = JSON.stringify([name, query]);
-    const known = lists.get(key);
-    if (known !== undefined) return known;
-    const answer =
+    const ask = (signal: AbortSignal): Promise<{ readonly data: readonly string[] }> =>
       name === null
-        ? request('GET /prometheus/api/v1/labels', { query })
-        : request('GET /prometheus/api/v1/label/{name}/values', { params: { name }, query });
-    const found = answer.then(
+        ? request('GET /prometheus/api/v1/labels', { query, signal })
+        : request('GET /prometheus/api/v1/label/{name}/values', { params: { name }, query, signal });
+    return askOnce(['names', name, query], KEPT_MS, ask).then(
       ({ data }) => [...data],
       () => [],
     );
-    lists.set(key, found);
-    setTimeout(() => lists.delete(key), KEPT_MS);
-    return found;
   }
   return { labels: (metric) => list(null, metric), values: list };
 }
