@@ -51,16 +51,8 @@ export async function nameWarnings(
   const { metrics, hosts, by } = names;
   if (metrics.length + by.length === 0) return [];
   try {
-    const needsHosts = hosts.length + by.length > 0 || metrics.some((selector) => selector.includes('{'));
-    const knownHosts = !needsHosts ? [] : (await createFetchHosts(pool)(['*', ...hosts])).hosts;
-    const ids = knownHosts.flatMap(({ hostId }) => namesOfHost(hostId));
-    const unknown = hosts.filter(
-      (host) => (!isPattern(host) || foreignHint(host) !== '') && !ids.some(compileGlob(host)),
-    );
-    if (unknown.length > 0)
-      return unknown
-        .slice(0, WARNINGS_MAX)
-        .map((host) => `there is no host ${JSON.stringify(host)}${hint(host, ids, 'hosts')}`);
+    const ofUnknown = await hostWarnings(pool, hosts);
+    if (ofUnknown.length > 0) return ofUnknown;
     const recent = (metric: string, group: 'metric' | 'series') =>
       recentSeries(pool, clock, { hosts, metric, group }, signal);
     const { series, labelNames } = await recent('*', by.length === 0 ? 'metric' : 'series');
@@ -72,6 +64,8 @@ export async function nameWarnings(
       .filter((name) => by.length === 0 && series.has(name));
     const known =
       wanted.length === 0 ? series : new Map([...series, ...(await recent(wanted.join(), 'series')).series]);
+    const mayNameLabels = by.length > 0 || (wanted.length > 0 && selectors.some((one) => one.includes('{')));
+    const knownHosts = mayNameLabels ? (await createFetchHosts(pool)(['*', ...hosts])).hosts : [];
     const ofHosts = new Set(knownHosts.flatMap((host) => Object.keys(labelsOfHost(host))));
     const labels = [...ofHosts, ...labelNames];
     return [
@@ -84,6 +78,19 @@ export async function nameWarnings(
   } catch {
     return [];
   }
+}
+
+/** All hosts are listed only to suggest a name, because that grows with the fleet. */
+async function hostWarnings(pool: QueryPool, hosts: readonly string[]): Promise<string[]> {
+  const named = hosts.filter((host) => !isPattern(host) || foreignHint(host) !== '');
+  const idsOf = async (patterns: string[]) =>
+    (await createFetchHosts(pool)(patterns)).hosts.flatMap(({ hostId }) => namesOfHost(hostId));
+  const unknownAmong = (ids: readonly string[]) => named.filter((host) => !ids.some(compileGlob(host)));
+  if (named.length === 0 || unknownAmong(await idsOf(named)).length === 0) return [];
+  const ids = await idsOf(['*', ...hosts]);
+  return unknownAmong(ids)
+    .slice(0, WARNINGS_MAX)
+    .map((host) => `there is no host ${JSON.stringify(host)}${hint(host, ids, 'hosts')}`);
 }
 
 /**
