@@ -40,6 +40,7 @@ const COMMANDS: Readonly<Record<CommandName, (firstWord?: string) => Promise<Com
   audit: async () => (await import('./manage/access/audit.ts')).auditCommand,
   api: async () => (await import('./ask/api.ts')).apiCommand,
   machines: async () => (await import('./ask/machines.ts')).machinesCommand,
+  statechart: async () => (await import('./ask/statechart.ts')).statechartCommand,
   inspect: async () => (await import('./inspect.ts')).inspectCommand,
   scenario: async () => (await import('./scenario.ts')).scenarioCommand,
   storage: async () => (await import('./manage/storage.ts')).storageCommand,

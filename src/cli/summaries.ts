@@ -36,6 +36,7 @@ export const SUMMARIES = {
   audit: 'list who changed what, and who logged in',
   api: 'send one request to the HTTP API, and print the answer',
   machines: 'list the running statecharts of brokers and agents, or draw one',
+  statechart: "list the kinds of statechart, or print one for xstate, Stately's editor or Mermaid",
   inspect: 'open a recording: states, messages and faults, step by step',
   scenario: 'test a cluster with failures: from files (run), or random ones (fuzz)',
   storage: 'compare the rows in Redis with those of the brokers (verify), and correct them (repair)',
@@ -55,5 +56,5 @@ export const COMMAND_GROUPS: Readonly<Record<string, readonly CommandName[]>> = 
   'Control access': ['tokens', 'sign-on', 'certs', 'audit'],
   'Work with other programs': ['prometheus', 'export', 'sql', 'api', 'completion'],
   'Run one process': ['broker', 'agent', 'dashboard'],
-  'Test and inspect': ['scenario', 'inspect', 'machines', 'fleet', 'bench'],
+  'Test and inspect': ['scenario', 'inspect', 'machines', 'statechart', 'fleet', 'bench'],
 };
