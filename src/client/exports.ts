@@ -6,4 +6,5 @@ export type { Status } from './link.ts';
 export type { Duration, FunctionName, Time } from './queries.ts';
 export type { AnswerOf, Call, CallArguments, RouteKey } from './request.ts';
 export { type Gap, type Rows, type Sample, samplesOf, type Series, type StreamEvent, type Update } from './rows.ts';
+export type { Transition, TransitionsWatch } from './transitions.ts';
 export type { AggregateWatch, AlertsWatch, PromqlWatch, SubscribeOptions, Timed, TopKWatch } from './subscriptions.ts';

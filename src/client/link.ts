@@ -9,7 +9,7 @@
 //
 // A better transport is tried beside the one in use, and replaces it only when it has answered a ping. Regular pings detect dead connections,
 // for example after a laptop was asleep. Their answers have the time of the dashboard's clock.
-import { type ApiError, isRefusal } from './api-error.ts';
+import { ApiError, isRefusal } from './api-error.ts';
 import type { Message, OpenTransport, Transport, TransportKind } from './transport.ts';
 
 export interface Status {
@@ -70,6 +70,10 @@ const UNNOTICED_MS = 1_000;
 /** After a session of this length, QUIC works in this network. If it then ends, the count of failures starts again. */
 const LASTING_MS = 60_000;
 
+/** Most WebSockets fail without a reason. A proxy is to blame only if that happens again while a pull works: the dashboard may just have started. */
+const whySocketFails = (reason: ApiError | undefined, earlierFailures: number): ApiError | undefined =>
+  reason ?? (earlierFailures > 0 ? new ApiError('UNREACHABLE', BLOCKED.websocket) : undefined);
+
 function whyNotForced({ forced, transports }: LinkPorts): string {
   if (forced === undefined || transports[forced] !== undefined) return '';
   if (forced !== 'webtransport') return `there is no transport ${JSON.stringify(forced)}; use websocket or pull`;
@@ -89,6 +93,7 @@ export function openLink(ports: LinkPorts): Link {
   let reconnects = 0;
   /** Null if there is no ping without a response. */
   let pingSentAt: number | null = null;
+  let socketReason: ApiError | undefined;
   let isClosed = false;
 
   function cancel(...names: Timer[]): void {
@@ -116,7 +121,7 @@ export function openLink(ports: LinkPorts): Link {
       opened() {
         if (connection === candidate) transport.send({ op: 'ping' });
         // With a forced transport, a pull only finds out why that one has failed.
-        else if (forced !== undefined && kind !== first) lost();
+        else if (forced !== undefined && kind !== first) lost(whySocketFails(socketReason, failures.websocket++));
         else ready(connection);
       },
       message(message) {
@@ -148,7 +153,7 @@ export function openLink(ports: LinkPorts): Link {
     pingSentAt = null;
     cancel('silence', 'lost', 'upgrade');
     // The WebSocket may have failed only because the dashboard was still starting.
-    if (kind === 'pull') failures.websocket = 0;
+    failures.websocket = 0;
     ping(connection);
     upgradeLater();
     ports.opened();
@@ -208,13 +213,11 @@ export function openLink(ports: LinkPorts): Link {
       changed({ fallbackReason: BLOCKED.webtransport });
       return connect('websocket');
     }
-    if (kind === 'websocket' && !hasAnswered) {
-      changed({ fallbackReason: reason?.message ?? BLOCKED.websocket });
-      return connect('pull');
-    }
+    if (kind === 'websocket') socketReason = reason;
+    if (kind === 'websocket' && !hasAnswered) return connect('pull');
     const delay = reason !== undefined && isRefusal(reason) ? REFUSED_RETRY_MS : (RETRY_MS[attempt++] ?? 1500);
     after('retry', delay * (0.5 + Math.random() / 2), () => connect(first));
-    changed({ problem: reason ?? null });
+    changed({ problem: reason ?? null, ...(kind === 'pull' && { fallbackReason: '' }) });
     if (reason !== undefined) ports.failed(reason);
   }
 

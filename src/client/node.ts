@@ -8,6 +8,7 @@ import WebSocket from 'ws';
 import { ApiError } from './api-error.ts';
 import { type Client, type ConnectOptions, createClient } from './client.ts';
 import type { HttpRequest, HttpResponse, Socket } from './platform.ts';
+import { missingToken } from './token.ts';
 
 export * from './exports.ts';
 
@@ -25,15 +26,13 @@ export function connect(url: string | URL, options: ConnectOptions = {}): Client
     throw new ApiError('INVALID_ARGUMENT', "ca must be the content of a PEM file: readFileSync('ca.crt')", 'ca');
   const pool = { keepAlive: true, timeout: IDLE_MS, ...PATIENT };
   const [plain, secure] = [new HttpAgent(pool), new HttpsAgent({ ...pool, ca })];
-  return createClient(url, options, (token) => ({
+  return createClient(url, options, () => ({
     async send(request) {
       const response = await send(request, request.url.startsWith('https:') ? secure : plain);
-      // The server's own advice names VEDETTE_TOKEN, which only commands read.
-      if (response.status === 401 && !token)
-        throw new ApiError('UNAUTHENTICATED', 'a token is needed; pass it as the option token', 'token');
+      if (response.status === 401 && request.headers['Authorization'] === undefined) throw missingToken();
       return response;
     },
-    openSocket(url, subprotocol) {
+    openSocket(url, subprotocol, token) {
       const socket = new WebSocket(url, subprotocol, {
         ...PATIENT,
         ca,

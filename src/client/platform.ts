@@ -28,5 +28,5 @@ export interface Socket {
 export interface Platform {
   /** Rejects if there is no response. An ApiError is passed on as it is. */
   send(request: HttpRequest): Promise<HttpResponse>;
-  openSocket(url: string, subprotocol: string): Socket;
+  openSocket(url: string, subprotocol: string, token: string | undefined): Socket;
 }

@@ -2,6 +2,7 @@
 import type { Answer, Body, Params, RouteAt, RouteEntry } from '../actors/base/api/table/json.ts';
 import { ApiError } from './api-error.ts';
 import type { HttpResponse, Platform } from './platform.ts';
+import type { GetToken } from './token.ts';
 
 /** A method and a path, such as `GET /api/v1/hosts/{id}`. Some routes are only at brokers, and some only at dashboards. */
 export type RouteKey = RouteAt<'dashboard' | 'broker' | 'inspect'>;
@@ -68,17 +69,25 @@ const CODES: Readonly<Record<number, string>> = {
 };
 
 /** @param url without a slash at its end. */
-export function createRequest(url: string, token: string | undefined, platform: Platform): Request {
+export function createRequest(url: string, getToken: GetToken, platform: Platform): Request {
   async function request(key: string, call: AnyCall = {}): Promise<unknown> {
     const { params = {}, query = {}, signal } = call;
     const [method = '', pattern = ''] = key.split(' ');
     const path = pattern.replace(/\{(\w+)\}/g, (_, name: string) => segment(name, params[name]));
     const search = encode(query);
     const [type, body] = bodyOf(method, call);
-    const headers = { ...(type && { 'Content-Type': type }), ...(token && { Authorization: `Bearer ${token}` }) };
+    const target = `${url}${path}${search && `?${search}`}`;
+    function sendWith(token: string | undefined): Promise<HttpResponse> {
+      const headers = { ...(type && { 'Content-Type': type }), ...(token && { Authorization: `Bearer ${token}` }) };
+      return platform.send({ url: target, method, headers, body, signal });
+    }
     let response: HttpResponse;
     try {
-      response = await platform.send({ url: `${url}${path}${search && `?${search}`}`, method, headers, body, signal });
+      const token = await unlessAborted(getToken(), signal);
+      response = await sendWith(token);
+      // The token may have expired on the way. A refused request has changed nothing, so it is safe to repeat.
+      const next = response.status === 401 ? await unlessAborted(getToken(), signal) : token;
+      if (next !== token) response = await sendWith(next);
     } catch (error) {
       signal?.throwIfAborted();
       throw error instanceof ApiError ? error : new ApiError('UNREACHABLE', `${url} does not answer`);
@@ -86,6 +95,15 @@ export function createRequest(url: string, token: string | undefined, platform: 
     return answerOf(response, url);
   }
   return request as Request;
+}
+
+function unlessAborted<Result>(promise: Promise<Result>, signal: AbortSignal | undefined): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    const abort = () => reject(signal?.reason);
+    if (signal?.aborted) abort();
+    signal?.addEventListener('abort', abort);
+    promise.finally(() => signal?.removeEventListener('abort', abort)).then(resolve, reject);
+  });
 }
 
 /** URLs drop these three from a path, so the request would go to another route. */
@@ -138,7 +156,7 @@ function answerOf({ status, contentType, body }: HttpResponse, url: string): unk
   if (status === 400 && url.startsWith('http:') && /https/i.test(text()))
     throw new ApiError('FAILED_PRECONDITION', `${url} does not speak plain HTTP; try https://`, 'url');
   // A proxy answers like this while the dashboard is down.
-  if (status >= 502) throw new ApiError('UNREACHABLE', `${url} is not available (HTTP ${status})`);
+  if (status >= 502) throw new ApiError('UNREACHABLE', `a proxy at ${url} cannot reach the dashboard (HTTP ${status})`);
   throw new ApiError(
     CODES[status] ?? 'FAILED_PRECONDITION',
     `${url} answers HTTP ${status}. Check the address and the proxy`,

@@ -156,6 +156,9 @@ function change(status: BehaviorSubject<Status>, changes: Partial<Status>): void
   status.next({ ...status.value, ...changes });
 }
 
+const summaryOf = ({ state, transport, problem, fallbackReason, reconnects }: Status): string =>
+  JSON.stringify([state, transport, problem?.code, problem?.message, fallbackReason, reconnects]);
+
 const IDLE: Status = { state: 'idle', transport: 'websocket', problem: null, fallbackReason: '', reconnects: 0 };
 
 function errorOf(error: unknown): ApiError {
@@ -293,7 +296,7 @@ export function createSubscriptions(queries: Queries, ports: Pick<LinkPorts, 'tr
 
   return {
     ...streamsOf(observe, queries),
-    status: status.asObservable(),
+    status: status.pipe(distinctUntilChanged(Object.is, summaryOf)),
     serverNow,
     keepOpen() {
       isKeptOpen = true;

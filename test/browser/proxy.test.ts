@@ -3,7 +3,9 @@
 // needs: chromium nginx
 /// <reference lib="dom" />
 // A dashboard with a login, under /vedette, behind nginx with the block of docs/proxy.md, and with the mistakes that people make in it.
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { get } from 'node:https';
 import { join } from 'node:path';
 import type { Browser, BrowserContext, Page } from 'playwright-core';
@@ -58,18 +60,36 @@ async function run(...args: string[]): Promise<string> {
   return output();
 }
 
+/** Adds the client to a page, as the global `vedette`. */
+async function addClient(page: Page): Promise<void> {
+  const lib = { entry: 'src/client/browser.ts', name: 'vedette', formats: ['iife' as const] };
+  const built = await build({ configFile: false, logLevel: 'warn', build: { write: false, lib } });
+  await page.addScriptTag({ content: (built as Rolldown.RolldownOutput[])[0]?.output[0].code ?? '' });
+}
+
 test.before(async () => {
   browser = await launchBrowser();
   context = await browser.newContext({ ignoreHTTPSErrors: true });
-  base = await freePortBase(9);
+  base = await freePortBase(10);
   const [grpc = '', http = '', dashboard = ''] = [1, 2, 3].map((at) => `127.0.0.1:${base + at}`);
   await run('certs', 'init', '--dir', certs, '--hosts', 'example.com');
   ca = readFileSync(join(certs, 'ca.crt'), 'utf8');
   const own = ['--id', 'b1', '--grpc', grpc, '--http', http, '--peers', `b1=${grpc}`, '--shards', '2'];
   const cluster = ['--brokers', grpc, '--certs', certs];
+  const allowed = ['--allow-origin', `http://localhost:${base + 9}`, '--allow-origin', 'https://shop.example'];
   processes.push(
     startVedette('broker', ...own, '--data', join(data, 'b1'), '--certs', certs),
-    startVedette('dashboard', ...cluster, '--listen', dashboard, '--base-path', '/vedette/', '--quic', 'off'),
+    startVedette(
+      'dashboard',
+      ...cluster,
+      '--listen',
+      dashboard,
+      '--base-path',
+      '/vedette/',
+      '--quic',
+      'off',
+      ...allowed,
+    ),
   );
   await until('the broker is ready', () => processes[0]?.output().includes('b1 ready') === true, 60_000);
   ({ token } = JSON.parse(await run('tokens', 'create', '--role', 'admin', '--json', ...cluster)) as { token: string });
@@ -153,7 +173,7 @@ test('without WebSockets, the page pulls its rows, and says so', async () => {
   const before = await newest();
   await until('newer rows arrive', async () => (await newest()) > before);
   await page.locator('.corner summary').click();
-  assert.match(await page.locator('.corner dl').innerText(), 'a proxy must pass on the headers Upgrade and Connection');
+  await page.locator('.corner dl', { hasText: 'a proxy must pass on the headers Upgrade and Connection' }).waitFor();
   await page.close();
 });
 
@@ -180,9 +200,7 @@ test('after logging out, a page of the same site still reads with the client and
   await page.waitForURL(`${url}/login`);
   assert.equal(await context.cookies(), []);
 
-  const lib = { entry: 'src/client/browser.ts', name: 'vedette', formats: ['iife' as const] };
-  const built = await build({ configFile: false, logLevel: 'warn', build: { write: false, lib } });
-  await page.addScriptTag({ content: (built as Rolldown.RolldownOutput[])[0]?.output[0].code ?? '' });
+  await addClient(page);
   const seen = await page.evaluate(
     async ([address = '', secret]) => {
       const { connect } = (globalThis as unknown as { vedette: typeof BrowserClient }).vedette;
@@ -195,6 +213,50 @@ test('after logging out, a page of the same site still reads with the client and
   );
   assert.equal(seen, ['web-1', 'web-1']);
   await page.close();
+});
+
+test('a page of an allowed origin reads with a token, and other pages learn what is in their way', async () => {
+  // It serves an empty page, and plays a proxy whose dashboard is down.
+  const shop = createServer(({ url }, response) =>
+    response.writeHead(url === '/' ? 200 : 502, { 'Content-Type': 'text/html' }).end(),
+  );
+  await once(shop.listen(base + 9, '127.0.0.1'), 'listening');
+  const page = await context.newPage();
+  async function outcomesAt(origin: string, ...tries: [address: string, token?: string][]): Promise<string[]> {
+    await page.goto(origin);
+    await addClient(page);
+    return page.evaluate((all) => {
+      const { connect } = (globalThis as unknown as { vedette: typeof BrowserClient }).vedette;
+      const outcomes = all.map(async ([address, secret]) => {
+        const client = connect(address, { token: async () => secret, transport: 'websocket' });
+        await client.promql('1');
+        await new Promise((next, error) => client.watchAlerts().subscribe({ next, error }));
+        return 'works';
+      });
+      return Promise.all(
+        outcomes.map((outcome) => outcome.catch((error: ApiError) => `${error.code}: ${error.message}`)),
+      );
+    }, tries);
+  }
+  const url = urlOf('documented');
+  const [allowed, other] = [`http://localhost:${base + 9}`, `http://127.0.0.1:${base + 9}`];
+  const [right, missing, wrong, proxy, down] = await outcomesAt(
+    allowed,
+    [url, token],
+    [url],
+    [url, `${token}x`],
+    [other],
+    [`http://127.0.0.1:${base}`],
+  );
+  const [refused] = await outcomesAt(other, [url, token]);
+  await page.close();
+  shop.close();
+  assert.is(right, 'works');
+  assert.is(missing, 'UNAUTHENTICATED: a token is needed; pass it as the option token');
+  assert.is(wrong, 'UNAUTHENTICATED: the token is wrong, or was revoked');
+  assert.match(proxy ?? '', /^UNREACHABLE: .* is answered by a proxy/);
+  assert.match(down ?? '', /^UNREACHABLE: .* does not answer$/);
+  assert.match(refused ?? '', new RegExp(`^PERMISSION_DENIED: .* --allow-origin ${other}$`));
 });
 
 test('a program reads with a token and a private authority, and is told which of them is missing', async () => {

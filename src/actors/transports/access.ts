@@ -4,7 +4,7 @@
 //   gRPC client ──▶ method ────────────────────────────────────────┴──▶ caller ──▶ its role ──▶ handler
 //
 // 1. Without certificates, the Host header must be an IP address or a name of this server. This prevents attacks by DNS rebinding.
-// 2. Pages of other sites cannot change anything, or open a WebSocket.
+// 2. Pages of other sites cannot change anything, or open a WebSocket, unless their origin is allowed (http/cross-origin.ts).
 // 3. Every route and method has a rule (access/rules.ts). A gRPC method without one is only for admins.
 // 4. A caller is known by its token or its certificate. If the server has no certificates, it serves callers without a token, too: its own
 //    user may do everything; callers from other hosts or through a proxy are guests, who may do all that is not for operators or admins.
@@ -52,6 +52,8 @@ export interface Call extends Ends {
   readonly certificate: () => CertificateRole | null;
   /** The names of the headers are in lower case. */
   readonly headers: Headers;
+  /** True for a page of an allowed origin. Only the token that it sends itself may identify it. */
+  readonly isOtherOrigin?: boolean;
 }
 
 export interface Gate {
@@ -153,12 +155,17 @@ const strangers = new WeakMap<object, Promise<Stranger | null>>();
 /** Identifies a caller that has neither a token nor a certificate. @throws VedetteError PERMISSION_DENIED if it is a stranger. */
 async function withoutLogin(call: Call, users: LocalUsers | undefined): Promise<Caller> {
   const proxied = call.headers['forwarded'] ?? call.headers['x-forwarded-for'];
+  // The proxy may have admitted the browser by a cookie.
+  if (proxied !== undefined && call.isOtherOrigin === true)
+    throw unauthenticated('a page of another origin needs a token if it calls through a proxy');
   const guest: Caller =
     proxied === undefined
       ? { ...NO_TOKEN, role: 'guest', name: `from ${call.remoteAddress}` }
       : { ...NO_TOKEN, role: 'guest', name: `through a proxy, for ${proxied}`, isProxied: true };
   const own: Caller =
-    proxied === undefined && isThisMachine(call) ? { ...NO_TOKEN, role: 'local', name: 'this host' } : guest;
+    proxied === undefined && isThisMachine(call) && call.isOtherOrigin !== true
+      ? { ...NO_TOKEN, role: 'local', name: 'this host' }
+      : guest;
   if (users === undefined || (users.admitsProxies && proxied !== undefined)) return own;
   // Otherwise the address says nothing: a user of this host can call loopback from any of its addresses.
   if (users.admitsEverybody && own === guest) return guest;
@@ -275,7 +282,17 @@ export const openGate: Gate = createGate({
   needsTokens: false,
 });
 
-export function callOf({ socket, headers }: IncomingMessage): Call {
+const ofOtherOrigin = new WeakSet<IncomingMessage>();
+
+/** Notes that a request comes from a page of an allowed origin, and drops its cookies, so that no handler sees them. */
+export function markAsOtherOrigin(request: IncomingMessage): void {
+  ofOtherOrigin.add(request);
+  delete request.headers.cookie;
+}
+
+export function callOf(request: IncomingMessage): Call {
+  const { socket, headers } = request;
+  const isOtherOrigin = ofOtherOrigin.has(request);
   return {
     remoteAddress: socket.remoteAddress,
     remotePort: socket.remotePort,
@@ -283,8 +300,11 @@ export function callOf({ socket, headers }: IncomingMessage): Call {
     localPort: socket.localPort,
     connection: socket,
     certificate: () =>
-      socket instanceof TLSSocket && socket.authorized ? roleIn(socket.getPeerCertificate().subject) : null,
+      socket instanceof TLSSocket && socket.authorized && !isOtherOrigin
+        ? roleIn(socket.getPeerCertificate().subject)
+        : null,
     headers,
+    isOtherOrigin,
   };
 }
 
@@ -333,13 +353,16 @@ export function createOriginCheck(names: readonly string[] | null): (request: In
   }
 
   /** @throws VedetteError PERMISSION_DENIED; `field` names the header. */
-  return ({ method = '', headers: { host, origin, upgrade } }) => {
+  return (request) => {
+    const { method = '' } = request;
+    const { host, origin, upgrade } = request.headers;
     checkHost(host);
+    if (ofOtherOrigin.has(request)) return;
     const isForOwnPages = (method !== 'GET' && method !== 'HEAD') || upgrade !== undefined;
     if (isForOwnPages && origin !== undefined && !isOriginOf(origin, host))
       throw denied(
         'Origin',
-        `Origin ${JSON.stringify(origin)} does not match Host ${JSON.stringify(host)}: only this server's own pages may do this. ` +
+        `Origin ${JSON.stringify(origin)} does not match Host ${JSON.stringify(host)}: only this server's own pages may do this, and those in a dashboard's --allow-origin. ` +
           'A proxy must pass on the Host header with its port (nginx: proxy_set_header Host $http_host)',
       );
   };

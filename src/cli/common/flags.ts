@@ -85,6 +85,12 @@ export const publicHostFlag: Flag = {
   help: 'additional host names to accept in HTTP requests; localhost and the name of this host always work',
 };
 
+export const allowOriginFlag: Flag = {
+  value: 'ORIGIN',
+  repeats: true,
+  help: 'let the pages of this origin, such as https://shop.example.com, call the dashboard with a token',
+};
+
 export const basePathFlag: Flag = {
   value: 'PATH',
   help: 'path under which a proxy serves the dashboard, such as /vedette',

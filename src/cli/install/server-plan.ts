@@ -36,6 +36,7 @@ export const PASSED_ON = {
   dashboard: [
     'quic',
     'public-host',
+    'allow-origin',
     'domain',
     'acme-url',
     'acme-listen',

@@ -26,6 +26,7 @@ import { type Certificates, certificateReport } from '../../actors/transports/ce
 import type { Credentials } from '../../actors/transports/credentials.ts';
 import { webTransportRoute } from '../../actors/transports/http/webtransport-route.ts';
 import { createMonitorClients } from '../../actors/transports/grpc/grpc-client.ts';
+import { parseOrigins } from '../../actors/transports/http/cross-origin.ts';
 import { startHttpServer } from '../../actors/transports/http/http-server.ts';
 import { openStaticFiles } from '../../actors/transports/http/static-files.ts';
 import type { BrowserConnection } from '../../actors/dashboard/live/browser-connection.ts';
@@ -47,6 +48,7 @@ import { checkFree } from '../common/process/check-free.ts';
 import { credentialFlags, credentialsOf } from '../common/connect.ts';
 import { createFetchJson } from '../common/fetch-json.ts';
 import {
+  allowOriginFlag,
   basePathFlag,
   checkFlag,
   type Command,
@@ -88,6 +90,7 @@ export const dashboardCommand: Command = {
     'allow-user': allowUserFlag,
     listen: { value: 'ADDR', default: '127.0.0.1:8080', help: 'address for browsers' },
     'public-host': publicHostFlag,
+    'allow-origin': allowOriginFlag,
     ...domainFlags,
     'base-path': basePathFlag,
     ...loginProxyFlags,
@@ -134,6 +137,7 @@ function settingsOf(values: Values) {
   const seeds = parseAddresses(values.text('brokers'), 'brokers');
   const address = parseAddress(values.text('listen'), 'listen');
   const publicHosts = parseHostNames(values.optional('public-host') ?? '', 'public-host');
+  const accepted = { publicHosts, allowedOrigins: parseOrigins(values.each('allow-origin')) };
   const basePath = parseBasePath(values.optional('base-path') ?? '', isOwnSegment);
   checkExposure(values, { listen: address });
   const quicPort = parseQuicPort(values.text('quic'));
@@ -144,7 +148,7 @@ function settingsOf(values: Values) {
   const localUsers = localUsersOf(values, publicHosts.length > 0);
   const access = { needsTokens: credentials.certificates !== null, localUsers };
   const acme = domainSettingsOf(values);
-  return { seeds, address, publicHosts, basePath, quicPort, credentials, loginProxy, access, acme };
+  return { seeds, address, accepted, basePath, quicPort, credentials, loginProxy, access, acme };
 }
 
 /** An installed dashboard is watched: by systemd for a hang, and by the brokers for its death and its certificates. */
@@ -160,7 +164,7 @@ function beWatched(ask: AskBrokers, certificates: Certificates | null, domain: D
 }
 
 async function runDashboard(values: Values): Promise<number> {
-  const { seeds, address, publicHosts, basePath, quicPort, credentials, loginProxy, access, acme } = settingsOf(values);
+  const { seeds, address, accepted, basePath, quicPort, credentials, loginProxy, access, acme } = settingsOf(values);
   const { certificates } = credentials;
   if (values.switch('check')) return 0;
   if (acme !== null && certificates === null)
@@ -232,7 +236,7 @@ async function runDashboard(values: Values): Promise<number> {
     routes: withOpenApi('dashboard', programVersion(), routes, basePath),
     basePath,
     files,
-    publicHosts,
+    ...accepted,
     certificates,
     contextFor: domain?.contextFor,
     gate: loginProxy === null ? gate : createProxyGate(loginProxy, { gate, tokens, brokers, clock, warn }),

@@ -4,9 +4,12 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { type AddressInfo, connect as dial, createServer, type Socket } from 'node:net';
+import type { StatelyActorEvent, StatelyInspectionEvent } from '@statelyai/inspect';
 import { filter, firstValueFrom } from 'rxjs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { WebSocketServer } from 'ws';
+import { createMachine } from 'xstate';
 import {
   ApiError,
   type Client,
@@ -14,6 +17,7 @@ import {
   type Sample,
   samplesOf,
   type Status,
+  type Transition,
   type Update,
 } from '../../../src/client/node.ts';
 import { type ClusterProcess, startCluster } from '../../support/cluster-process.ts';
@@ -285,5 +289,46 @@ test('the terminal dashboard of examples/ shows the busiest hosts, and their eve
 
 test('the example of the guide prints a query and the alerts', () =>
   runExample('watch', /web-1 \d+ %/, /^active alerts: \d/m));
+
+test('transitions are streamed, also those of a subscription that has ended', async () => {
+  const seen: Transition[] = [];
+  const watch = vedette
+    .watchTransitions({ machines: 'dashboard/subscription/*', backfillMs: 0 })
+    .subscribe((one) => seen.push(one));
+  await until('the stream has begun', async () => {
+    await firstValueFrom(vedette.subscribe({ backfillMs: 10_000, warnings: false }));
+    return seen.some(({ event }) => event === 'started');
+  });
+  const id = seen.find(({ event }) => event === 'started')?.machine ?? '';
+  const states = () => seen.filter(({ machine }) => machine === id).map(({ to }) => to);
+  await until('it has ended', () => states().includes('closed'));
+  watch.unsubscribe();
+  assert.equal(states(), ['opening', 'live', 'closed']);
+  assert.ok(seen.every(({ machine }) => machine.startsWith('dashboard/subscription/')));
+  const { state, endedAt } = await vedette.request('GET /api/v1/machines/{id}', { params: { id } });
+  assert.equal([state, typeof endedAt], ['closed', 'number']);
+});
+
+test("the example for Stately's inspector sends charts that xstate reads, and their states", async () => {
+  const inspector = new WebSocketServer({ host: '127.0.0.1', port: 0 });
+  await once(inspector, 'listening');
+  const events: StatelyInspectionEvent[] = [];
+  inspector.on('connection', (socket) =>
+    socket.on('message', (text: Buffer) => events.push(JSON.parse(text.toString()))),
+  );
+  const url = `ws://127.0.0.1:${(inspector.address() as AddressInfo).port}`;
+  const child = spawn(process.execPath, ['examples/stately-inspector.mjs', cluster.url, url], { stdio: 'ignore' });
+  try {
+    const ofControl = () => events.filter(({ sessionId }) => sessionId === 'broker-1/raft/control');
+    const snapshots = () => ofControl().flatMap((event) => (event.type === '@xstate.snapshot' ? [event.snapshot] : []));
+    await until('the leader serves', () => JSON.stringify(snapshots()).includes('serving'));
+    const [first] = ofControl() as StatelyActorEvent[];
+    const chart = createMachine(JSON.parse(first?.definition ?? ''));
+    assert.ok(chart.resolveState(snapshots().at(-1) as never).matches({ leader: 'serving' }));
+  } finally {
+    child.kill();
+    inspector.close();
+  }
+});
 
 test.run();

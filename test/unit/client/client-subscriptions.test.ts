@@ -4,6 +4,7 @@ import type { Observable } from 'rxjs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { ApiError } from '../../../src/client/api-error.ts';
+import type { Status } from '../../../src/client/link.ts';
 import type { Queries } from '../../../src/client/queries.ts';
 import { createSubscriptions } from '../../../src/client/subscriptions.ts';
 import type { Message, OpenTransport, TransportEvents } from '../../../src/client/transport.ts';
@@ -88,6 +89,54 @@ test('a program that does not follow the status is warned once if no dashboard a
   const warnings = warn.mock.calls.flatMap((call) => call.arguments);
   mock.reset();
   assert.equal(warnings, ['vedette: http://127.0.0.1:8080 does not answer; trying again']);
+});
+
+function connectWithSocket() {
+  const events = {} as Record<'pull' | 'websocket', TransportEvents>;
+  const open =
+    (kind: keyof typeof events): OpenTransport =>
+    (given) => {
+      events[kind] = given;
+      return { send() {}, close() {} };
+    };
+  const transports = { pull: open('pull'), websocket: open('websocket'), webtransport: undefined };
+  const client = createSubscriptions({} as Queries, { transports, forced: undefined });
+  const statuses: Status[] = [];
+  client.status.subscribe((status) => statuses.push(status));
+  client.keepOpen();
+  return { client, events, statuses };
+}
+
+test('while the dashboard is down, the status says so once, and blames no proxy', () => {
+  mock.timers.enable({ apis: ['setTimeout'] });
+  const { client, events, statuses } = connectWithSocket();
+  for (let attempt = 0; attempt < 10; attempt++) {
+    events.websocket.closed();
+    events.pull.closed(new ApiError('UNREACHABLE', 'it does not answer'));
+    mock.timers.tick(1_500);
+  }
+  // It is back between the two attempts.
+  events.websocket.closed();
+  events.pull.opened();
+  assert.equal(
+    statuses.map(({ state, problem, fallbackReason }) => [state, problem?.message, fallbackReason]),
+    [
+      ['idle', undefined, ''],
+      ['connecting', undefined, ''],
+      ['connecting', 'it does not answer', ''],
+      ['lost', 'it does not answer', ''],
+      ['live', undefined, ''],
+    ],
+  );
+  mock.timers.tick(1_000);
+  events.websocket.closed();
+  assert.match(
+    statuses.at(-1)?.fallbackReason ?? '',
+    'a proxy must pass on',
+    'the WebSocket fails beside a working pull',
+  );
+  client.close();
+  mock.timers.reset();
 });
 
 test.run();

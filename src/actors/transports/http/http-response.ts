@@ -89,8 +89,8 @@ export async function sendError(
     response.destroy();
     return;
   }
-  // The answer that has failed may have set headers, such as its encoding or a cookie.
-  for (const name of response.getHeaderNames()) response.removeHeader(name);
+  // The answer that has failed may have set headers, such as its encoding or a cookie. A page of another origin must still be able to read the error.
+  for (const name of response.getHeaderNames()) if (name !== 'access-control-allow-origin') response.removeHeader(name);
   if (failure.code === 'UNAUTHENTICATED') response.setHeader('WWW-Authenticate', 'Bearer');
   if (failure.retryAfterMs !== undefined)
     response.setHeader('Retry-After', Math.max(1, Math.ceil(failure.retryAfterMs / 1000)));

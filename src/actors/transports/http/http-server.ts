@@ -17,11 +17,12 @@ import { tokenIn } from '../../cluster/access/token-header.ts';
 import { loginProblemOf } from '../../cluster/access/tokens.ts';
 import { compilePath } from '../../base/api/http-path.ts';
 import { type HttpRequest, isReply, type Route } from '../../base/api/http-route.ts';
-import { callOf, checkContentType, createOriginCheck, type Gate, openGate } from '../access.ts';
+import { callOf, checkContentType, type Gate, openGate } from '../access.ts';
 import { Boundary } from '../boundary.ts';
 import { withoutBasePath } from './base-path.ts';
 import { type Certificates, isOwnCertificate } from '../certificates.ts';
 import { cannotListen } from '../connection-problem.ts';
+import { createOrigins } from './cross-origin.ts';
 import { checkEscapes, readBody } from './http-body.ts';
 import { refuseSocket, send, sendError } from './http-response.ts';
 import { type ContextFor, createNodeServer } from './node-server.ts';
@@ -46,6 +47,8 @@ export interface HttpServerOptions {
   readonly basePath?: string;
   /** Additional host names to accept (access.ts). */
   readonly publicHosts?: readonly string[];
+  /** The origins of other pages that may call this server (cross-origin.ts). */
+  readonly allowedOrigins?: readonly string[];
   /** With certificates, the server uses HTTPS. */
   readonly certificates?: Certificates | null;
   readonly contextFor?: ContextFor | undefined;
@@ -54,30 +57,23 @@ export interface HttpServerOptions {
 }
 
 /** @throws VedetteError FAILED_PRECONDITION if the server cannot listen on the address. */
-export async function startHttpServer({
-  address,
-  routes,
-  files,
-  basePath = '',
-  publicHosts = [],
-  certificates = null,
-  contextFor,
-  gate = openGate,
-}: HttpServerOptions): Promise<HttpServer> {
+export async function startHttpServer(options: HttpServerOptions): Promise<HttpServer> {
+  const { address, routes, files, basePath = '', publicHosts = [], certificates = null, gate = openGate } = options;
   for (const route of routes)
     assert(
       hasSafeAccess(route),
       `${route.method} ${route.path} has the access "${route.access}"; give its entry a whyOpen if that is intended`,
     );
   const { host, port } = splitAddress(address);
-  const checkOrigin = createOriginCheck(certificates === null ? [host, ...publicHosts] : null);
+  const origins = createOrigins(certificates === null ? [host, ...publicHosts] : null, options.allowedOrigins);
   const patterns = routes.map((route) => ({ route, match: compilePath(route.path, route.takesRest) }));
-  const server = createNodeServer(certificates, handle, contextFor);
+  const server = createNodeServer(certificates, handle, options.contextFor);
 
   async function handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const url = requestUrl(request, basePath);
+    if (origins.answer(request, response, url?.pathname)) return;
     try {
-      checkOrigin(request);
+      origins.check(request, url?.pathname);
     } catch (error) {
       // The login page has no script that could show the error.
       const refusal = callerError(error);
@@ -163,7 +159,7 @@ export async function startHttpServer({
   }
 
   async function admitUpgrade(request: IncomingMessage, path: string): Promise<Caller> {
-    checkOrigin(request);
+    origins.check(request, path);
     if (requestUrl(request, basePath)?.pathname !== path)
       throw new VedetteError('NOT_FOUND', `only ${path} can be upgraded`);
     return gate.admit('viewer', callOf(request));

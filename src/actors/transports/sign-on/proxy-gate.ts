@@ -3,6 +3,7 @@
 // 1. Headers count only on a connection from a listed address. X-Forwarded-For plays no part.
 // 2. The browser never gets the login. So it cannot use it past the proxy, or after somebody else has logged in there.
 // 3. A valid token of the caller's own counts first, so an admin can still log in with one.
+// 4. A page of another origin gets no login, because the proxy may know its browser by a cookie.
 import { BlockList, isIP } from 'node:net';
 import { BoundedMap } from '../../../core/base/bounded-map.ts';
 import { cached } from '../../../core/base/cached.ts';
@@ -105,7 +106,7 @@ export function createProxyGate(proxy: LoginProxy, { gate, tokens, brokers, cloc
   return {
     ...gate,
     async admit(access, call) {
-      const person = access === 'anyone' ? null : personOf(call);
+      const person = access === 'anyone' || call.isOtherOrigin === true ? null : personOf(call);
       if (person === null) return gate.admit(access, call);
       // The login is a cookie, because other sites can cause such a request, too.
       const login = { cookie: `${SESSION_COOKIE}=${await loginOf(person)}` };

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { ChildSpec } from '../../../actors/base/processes/supervisor.ts';
 import { waitingFiles } from '../../../actors/storage/history/parquet/old-files.ts';
 import type { Disk } from '../../../actors/base/stores/disk/disk.ts';
+import { parseOrigins } from '../../../actors/transports/http/cross-origin.ts';
 import { parseBasePath } from '../../../actors/transports/http/base-path.ts';
 import { invalidArgument } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
@@ -147,6 +148,7 @@ export function planOf(values: Values, data: string, disk: Disk, redis: OwnRedis
           ...['dashboard', '--brokers', seeds, '--listen', dashboard, '--quic', quic],
           ...(values.switch('insecure') ? ['--insecure'] : []),
           ...(publicHosts.length === 0 ? [] : ['--public-host', publicHosts.join()]),
+          ...parseOrigins(values.each('allow-origin')).flatMap((origin) => ['--allow-origin', origin]),
           ...(basePath === '' ? [] : ['--base-path', basePath]),
         ],
       },

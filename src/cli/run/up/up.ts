@@ -14,7 +14,15 @@ import { createInspector } from '../../../streams/charts/inspector.ts';
 import { createRandom } from '../../../streams/random.ts';
 import { poll } from '../../../streams/time/poll.ts';
 import { createRealClock } from '../../../streams/time/real-clock.ts';
-import { basePathFlag, type Command, publicHostFlag, quicFlag, storageFlag, type Values } from '../../common/flags.ts';
+import {
+  allowOriginFlag,
+  basePathFlag,
+  type Command,
+  publicHostFlag,
+  quicFlag,
+  storageFlag,
+  type Values,
+} from '../../common/flags.ts';
 import { scrapeHttpFlags } from '../../common/http-flags.ts';
 import { insecureFlag } from '../../common/process/check-exposure.ts';
 import { checkFree } from '../../common/process/check-free.ts';
@@ -69,6 +77,7 @@ export const upCommand: Command = {
     connections: connectionsFlag,
     dashboard: { value: 'ADDR', default: '127.0.0.1:8080', help: 'address of the dashboard' },
     'public-host': publicHostFlag,
+    'allow-origin': allowOriginFlag,
     'base-path': basePathFlag,
     insecure: insecureFlag,
     'allow-user': allowUserFlag,
