@@ -24,7 +24,7 @@ const bearer = { Authorization: `Bearer ${textOf('a')}` };
 const cookie = { Cookie: `${SESSION_COOKIE}=${textOf('a')}` };
 
 const ROUTES: Route[] = [
-  { method: 'GET', path: '/api/v1/hosts', access: 'viewer', handle: ({ caller }) => ({ role: caller.role }) },
+  { method: 'GET', path: '/api/v1/hosts', access: 'viewer', handle: ({ caller }) => ({ role: caller?.role }) },
   { method: 'DELETE', path: '/api/v1/hosts', access: 'admin', handle: () => ({}) },
   { method: 'POST', path: '/logout', access: 'anyone', whyOpen: 'a test', body: 'ignored', handle: () => ({}) },
 ];
