@@ -19,7 +19,13 @@ import { until } from '../../support/until.ts';
 const SHOP = 'https://shop.example';
 const textOf = (id: string) => mintToken(id, () => 'x'.repeat(40)).token;
 const tokenOf = (id: string, expiresMs?: number): Token =>
-  parseToken(id, { role: 'viewer', hosts: [], hash: mintToken(id, () => 'x'.repeat(40)).hash, createdMs: 0, expiresMs });
+  parseToken(id, {
+    role: 'viewer',
+    hosts: [],
+    hash: mintToken(id, () => 'x'.repeat(40)).hash,
+    createdMs: 0,
+    expiresMs,
+  });
 const bearer = { Authorization: `Bearer ${textOf('a')}` };
 const cookie = { Cookie: `${SESSION_COOKIE}=${textOf('a')}` };
 
