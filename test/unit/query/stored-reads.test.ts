@@ -4,7 +4,7 @@ import { strict as assert } from 'node:assert';
 import { suite } from 'uvu';
 import { createMemoryHistory } from '../../../scenarios/engine/world/memory-history.ts';
 import { createInlinePool } from '../../../src/actors/query/pool/reduce-pool.ts';
-import { asLabelList } from '../../../src/actors/query/promql/label-lists.ts';
+import { asLabelList } from '../../../src/actors/query/promql/list-selections.ts';
 import { evaluateText } from '../../../src/actors/query/promql/promql.ts';
 import { createReadShards } from '../../../src/actors/query/promql/read-shards.ts';
 import { createReader } from '../../../src/actors/query/reader/create-reader.ts';

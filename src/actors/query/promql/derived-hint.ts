@@ -5,7 +5,7 @@ import type { SelectedSeries } from '../../../core/data/promql/evaluate.ts';
 import { type Selection, spanOf } from '../../../core/data/promql/select.ts';
 import type { Warning } from '../../../core/data/promql/warnings.ts';
 import { countText } from '../../../core/base/text/units.ts';
-import { asLabelList } from './label-lists.ts';
+import { asLabelList } from './list-selections.ts';
 
 const MAY_BE_DERIVED = /^system_(?:cpu|memory|paging|filesystem|uptime|(?:network|disk)_host)_/;
 /** Only the end of a range is looked at, so that the hint costs little. */

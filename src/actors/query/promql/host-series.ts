@@ -13,6 +13,7 @@ import type { Work } from '../../../core/base/work.ts';
 import { type Pace, runPaced } from '../../../streams/run-work.ts';
 import type { ReadableShard, Reader, SampleSet } from '../reader/reader.ts';
 import { hasAgentLabels } from '../../cluster/shard/hosts/host-kind.ts';
+import { listsMetrics } from './list-selections.ts';
 import type { Results } from './read-shards.ts';
 import { addTargetInfo } from './target-info.ts';
 import { samplesFor } from './thinning.ts';
@@ -59,12 +60,14 @@ export function* matchesEither({ metric }: SeriesSelector): Work<boolean> {
 }
 
 /** The records of the agents' hosts that match. */
-function* agentsOf({ shards, selector }: HostSeriesRequest): Work<HostRecord[]> {
+function* agentsOf({ shards, selection, selector }: HostSeriesRequest): Work<HostRecord[]> {
   const records: HostRecord[] = [];
   for (const { hosts } of shards)
     for (const host of yield* selector.learnHosts([...hosts.keys()])) {
       const record = hosts.get(host);
-      if (record !== undefined && record.state !== 'retired' && hasAgentLabels(record)) records.push(record);
+      if (record === undefined || record.state === 'retired' || !hasAgentLabels(record)) continue;
+      if (listsMetrics(selection)) return [record];
+      records.push(record);
     }
   return records;
 }

@@ -4,24 +4,14 @@ import { limits } from '../../../core/base/limits.ts';
 import { labelTexts } from '../../../core/data/prometheus/selector.ts';
 import { instanceOf } from '../../../core/data/prometheus/series.ts';
 import type { FoundSeries } from '../../../core/data/promql/codec.ts';
-import type { Selection } from '../../../core/data/promql/select.ts';
 import { addHostSeries, type HostSeriesRequest } from './host-series.ts';
+import { listedLabel } from './list-selections.ts';
 import { rangeOf } from './thinning.ts';
-
-const [NAMES, VALUES] = [1, 2];
-
-/** Changes a selection of series into one of the values of a label, which its last matcher then names. @param name null for the names. */
-export const asLabelList = (selection: Selection, name: string | null): Selection =>
-  name === null
-    ? { ...selection, parameters: [NAMES] }
-    : { ...selection, parameters: [VALUES], matchers: [...selection.matchers, { label: name, op: '!=', value: '' }] };
-
-export const isLabelList = ({ fn, parameters }: Selection): boolean => fn === 'series' && parameters.length > 0;
 
 /** @throws VedetteError INVALID_ARGUMENT if the list is too long. */
 export async function readLabelList(request: HostSeriesRequest): Promise<FoundSeries> {
   const { shards, selection, selector, reader, pace, signal } = request;
-  const name = selection.parameters[0] === VALUES ? (selection.matchers.at(-1)?.label ?? null) : null;
+  const name = listedLabel(selection);
   const { seriesMax } = limits.promql;
   const texts = new Set<string>();
   function add(some: readonly string[]): void {

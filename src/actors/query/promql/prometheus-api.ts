@@ -18,7 +18,7 @@ import type { Clock } from '../../../streams/time/clock.ts';
 import { runWork } from '../../../streams/run-work.ts';
 import { checkAnswerBytes, encodeResult } from './encode-result.ts';
 import { federate, FEDERATE_PATH } from './federate.ts';
-import { asLabelList } from './label-lists.ts';
+import { asLabelList } from './list-selections.ts';
 import { keepLargest } from './largest-series.ts';
 import { instantFrom, limitFrom, mayReuseFrom, rangeFrom, selectorsFrom } from './prometheus-parameters.ts';
 import { timeFrom, timeoutFrom } from './prometheus-parameters.ts';

@@ -18,6 +18,7 @@ import { runPaced } from '../../../streams/run-work.ts';
 import type { HostSamples } from '../reader/reader.ts';
 import { hasAgentLabels } from '../../cluster/shard/hosts/host-kind.ts';
 import type { HostSeriesRequest } from './host-series.ts';
+import { listsMetrics } from './list-selections.ts';
 import type { Results } from './read-shards.ts';
 import { rangeOf, samplesFor } from './thinning.ts';
 
@@ -135,7 +136,9 @@ async function listInfos(
     for (const host of await runPaced(selector.learnHosts([...shard.hosts.keys()]), pace)) {
       const info = infoOf(host);
       const hasReported = (reader.newest(shard, host) ?? 0) > rangeOf(selection).startMs - WITHIN_MS;
-      if (info !== null && hasReported) await runPaced(results.add(host, info, none), pace);
+      if (info === null || !hasReported) continue;
+      await runPaced(results.add(host, info, none), pace);
+      if (listsMetrics(selection)) return;
     }
 }
 
