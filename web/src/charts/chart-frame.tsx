@@ -1,5 +1,5 @@
 // The frame of a chart: title, legend, and the cursor and zoom that all charts of a page share.
-import { createSignal, type JSX, Show, useContext } from 'solid-js';
+import { createSignal, type JSX, onCleanup, Show, useContext } from 'solid-js';
 import { AnnotationMarks } from '../annotations/annotation-marks.tsx';
 import { PageHosts } from '../annotations/chart-hosts.ts';
 import { ExploreLink, whenOf } from '../panels/explore-link.tsx';
@@ -77,6 +77,7 @@ export function ChartFrame(props: FrameProps & { legend: JSX.Element; children: 
     if (event.button !== 0) return;
     pressed = { x: event.clientX, time: timeAt(event) };
     plot.setPointerCapture(event.pointerId);
+    move(event);
   }
   function move(event: PointerEvent): void {
     const time = timeAt(event);
@@ -99,6 +100,10 @@ export function ChartFrame(props: FrameProps & { legend: JSX.Element; children: 
     setHovered(false);
     view.setCursor(null);
   }
+  // A finger leaves the chart when it is lifted. So its cursor stays until something else is touched.
+  const pressElsewhere = ({ target }: PointerEvent) => isHovered() && !plot.contains(target as Node) && leave();
+  document.addEventListener('pointerdown', pressElsewhere, true);
+  onCleanup(() => document.removeEventListener('pointerdown', pressElsewhere, true));
 
   return (
     <figure class="card chart">
@@ -120,8 +125,11 @@ export function ChartFrame(props: FrameProps & { legend: JSX.Element; children: 
         onPointerDown={press}
         onPointerMove={move}
         onPointerUp={release}
-        onPointerCancel={cancel}
-        onPointerLeave={leave}
+        onPointerCancel={() => {
+          cancel();
+          leave();
+        }}
+        onPointerLeave={({ pointerType }) => pointerType !== 'touch' && leave()}
         onDblClick={() => view.goLive()}
       >
         {props.children}

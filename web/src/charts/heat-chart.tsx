@@ -3,14 +3,14 @@ import { createEffect, createMemo, createSignal, onCleanup, onMount } from 'soli
 import type { PanelSpec } from '../panels/panel-spec.ts';
 import { percent } from '../parts/format.ts';
 import { buckets } from '../store/buckets.ts';
-import { gapsIn, type Loaded, usualStep } from '../store/gaps.ts';
+import { gapsIn, type Loaded, rowAt, usualStep } from '../store/gaps.ts';
 import type { Points } from '../store/points.ts';
 import { colour, hatch, startDrawing } from './canvas.ts';
 import { AXIS_WIDTH, ChartFrame } from './chart-frame.tsx';
 import { drawHeat, heatRamp } from './heat.ts';
 import { HeatScale } from './heat-scale.tsx';
 import { timeMarks } from './time-axis.ts';
-import type { TimeView } from './time-view.ts';
+import { type TimeView, visibleEnd } from './time-view.ts';
 
 export interface HeatRow {
   readonly name: string;
@@ -36,8 +36,8 @@ export function HeatChart(props: {
   const [size, setSize] = createSignal(0);
 
   const highest = createMemo(() => {
-    const time = props.view.cursor() ?? props.view.range()[1];
-    const at = props.times.findLastIndex((candidate) => candidate <= time);
+    const time = props.view.cursor() ?? visibleEnd(props.view);
+    const at = rowAt(props.times, time, usualStep(props.times, props.loaded?.step));
     let found: { name: string; value: number } | null = null;
     for (const { name, points } of props.rows) {
       const value = points[at] ?? null;

@@ -4,7 +4,7 @@ import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
 import { theme } from '../frame/theme.ts';
 import type { Leaderless } from '../parts/elections.ts';
-import { breakAtGaps, type Gap, gapsIn, type Loaded, usualStep } from '../store/gaps.ts';
+import { breakAtGaps, type Gap, gapsIn, type Loaded, nearest, usualStep } from '../store/gaps.ts';
 import { withValues } from '../store/points.ts';
 import { colour, mix } from './canvas.ts';
 import { AXIS_WIDTH, ChartFrame, type FrameProps } from './chart-frame.tsx';
@@ -18,10 +18,10 @@ import {
   placeLines,
 } from './drawn-lines.ts';
 import type { Axis } from './fit-axis.ts';
-import { Legend, nearest } from './legend.tsx';
+import { Legend } from './legend.tsx';
 import { type AlertMark, type Band, drawAlerts, drawBands, drawGaps, drawLeaderless } from './line-marks.ts';
 import { timeMarks } from './time-axis.ts';
-import type { TimeView } from './time-view.ts';
+import { type TimeView, visibleEnd } from './time-view.ts';
 import type { ValueScale } from './value-scale.ts';
 
 export type { Line };
@@ -121,7 +121,7 @@ export function LineChart(props: LineChartProps) {
         <Legend
           scale={props.scale}
           view={props.view}
-          newest={props.times[nearest(props.times, props.view.range()[1])] ?? 0}
+          end={props.isComplete ? (props.times[nearest(props.times, props.view.range()[1])] ?? 0) : visibleEnd(props.view)}
           times={filled().times}
           step={
             props.isComplete

@@ -28,6 +28,35 @@ const LABELS_MAX = 2;
 /** A gap gets a label if it is at least this many pixels wide. */
 const LABEL_MIN_WIDTH = 50;
 
+interface Box {
+  readonly x: number;
+  readonly y: number;
+  readonly width: number;
+  readonly height: number;
+}
+
+const overlap = (a: Box, b: Box): boolean =>
+  a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height;
+
+/** True if a label in this box would cover a part of a line. The box is in the pixels of the canvas. */
+function coversLine(plot: uPlot, box: Box): boolean {
+  const [times = [], ...lines] = plot.data;
+  const first = Math.max(0, plot.posToIdx(box.x, true) - 1);
+  const last = Math.min(times.length - 1, plot.posToIdx(box.x + box.width, true) + 1);
+  return lines.some((values, line) => {
+    const scale = plot.series[line + 1]?.scale ?? 'y';
+    for (let at = first; at < last; at++) {
+      const ends = [values[at], values[at + 1]].filter((value) => typeof value === 'number');
+      if (ends.length === 0) continue;
+      const ys = ends.map((value) => plot.valToPos(value, scale, true));
+      const x = plot.valToPos(times[at] ?? 0, 'x', true);
+      const width = plot.valToPos(times[at + 1] ?? 0, 'x', true) - x;
+      if (overlap(box, { x, y: Math.min(...ys), width, height: Math.max(...ys) - Math.min(...ys) })) return true;
+    }
+    return false;
+  });
+}
+
 /** Draws the band around each line. @param step the time between two rows. */
 export function drawBands(plot: uPlot, times: readonly number[], step: number, bands: readonly Band[]): void {
   const { left, top, width: inner, height } = plot.bbox;
@@ -78,6 +107,8 @@ export function drawLeaderless(plot: uPlot, leaderless: readonly Leaderless[], h
   ctx.textBaseline = 'top';
   ctx.textAlign = 'left';
   ctx.fillStyle = colour('--lead-text');
+  // Below the words "no rows".
+  const labelY = top + 22 * uPlot.pxRatio;
   // Draw a label inside its band if it fits, and otherwise in free space beside it. Newer labels are placed first.
   const taken = bands.map(({ start, end }) => [start, end] as const);
   for (const { start, end, text } of bands.toReversed()) {
@@ -85,20 +116,32 @@ export function drawLeaderless(plot: uPlot, leaderless: readonly Leaderless[], h
     const isFree = (labelX: number) =>
       labelX >= left &&
       labelX + labelWidth <= right &&
-      taken.every(([from, to]) => to <= labelX || from >= labelX + labelWidth);
+      taken.every(([from, to]) => to <= labelX || from >= labelX + labelWidth) &&
+      !coversLine(plot, { x: labelX, y: labelY, width: labelWidth, height: 12 * uPlot.pxRatio });
     const place = end - start >= labelWidth ? start : [end, start - labelWidth].find(isFree);
     if (place === undefined) continue;
     taken.push([place, place + labelWidth]);
-    // Below the words "no rows".
-    ctx.fillText(text, place + 5 * uPlot.pxRatio, top + 22 * uPlot.pxRatio);
+    ctx.fillText(text, place + 5 * uPlot.pxRatio, labelY);
   }
+}
+
+/** Finds the free place that is nearest to the dashed line at `y`. If the lines leave none, they matter more than the label. */
+function placeLabel(plot: uPlot, y: number, size: Omit<Box, 'x' | 'y'>, taken: readonly Box[]): Box | undefined {
+  const { left, top, width: inner, height } = plot.bbox;
+  const space = 2 * uPlot.pxRatio;
+  const columns = [0, 0.5, 1].map((share) => left + space + share * (inner - size.width - 2 * space));
+  return [0, 1, 2, 3]
+    .flatMap((away) => [y - space - (away + 1) * size.height, y + space + away * size.height])
+    .filter((rowY) => rowY >= top && rowY + size.height <= top + height)
+    .flatMap((rowY) => columns.map((x) => ({ x, y: rowY, ...size })))
+    .find((box) => !taken.some((other) => overlap(box, other)) && !coversLine(plot, box));
 }
 
 export function drawAlerts(plot: uPlot, alerts: readonly AlertMark[]): void {
   const { left, top, width: inner, height } = plot.bbox;
   const { ctx: context } = plot;
   const red = colour('--bad-dot');
-  const labels: number[] = [];
+  const labels: Box[] = [];
   for (const { threshold, text: whole, fired, colours = ['--bad-dot', '--bad'] } of alerts) {
     // The text of an alert that ended before the range would pass for news. A mere threshold has no times.
     if (fired[1] > 0 && plot.valToPos(fired[1], 'x', true) < left) continue;
@@ -116,21 +159,19 @@ export function drawAlerts(plot: uPlot, alerts: readonly AlertMark[]): void {
     context.font = `${11 * uPlot.pxRatio}px system-ui, sans-serif`;
     context.textAlign = 'left';
     context.textBaseline = 'middle';
-    // Give the label a background, because the areas of the chart may be behind it.
     const [pad, labelHeight] = [5 * uPlot.pxRatio, 16 * uPlot.pxRatio];
-    let middle =
-      y - top > 1.5 * labelHeight ? y - labelHeight / 2 - 2 * uPlot.pxRatio : y + labelHeight / 2 + 2 * uPlot.pxRatio;
-    for (const other of labels.sort((a, b) => a - b))
-      if (Math.abs(other - middle) < labelHeight) middle = other + labelHeight;
-    labels.push(middle);
-    const fitting = Math.floor((whole.length * (inner - 3 * pad)) / context.measureText(whole).width);
+    const fitting = Math.floor((whole.length * (inner - 4 * pad)) / context.measureText(whole).width);
     const text = fitting >= whole.length ? whole : `${whole.slice(0, fitting - 2)}…`;
+    const box = placeLabel(plot, y, { width: context.measureText(text).width + 2 * pad, height: labelHeight }, labels);
+    if (box === undefined) continue;
+    labels.push(box);
+    // Give the label a background, because the areas of the chart may be behind it.
     context.fillStyle = colour('--surface');
     context.globalAlpha = 0.85;
-    context.fillRect(left + pad, middle - labelHeight / 2, context.measureText(text).width + 2 * pad, labelHeight);
+    context.fillRect(box.x, box.y, box.width, box.height);
     context.globalAlpha = 1;
     context.fillStyle = colour(colours[1]);
-    context.fillText(text, left + 2 * pad, middle);
+    context.fillText(text, box.x + pad, box.y + labelHeight / 2);
   }
 }
 

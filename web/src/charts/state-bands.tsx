@@ -124,7 +124,7 @@ export function StateBands(props: Frame & { bands: readonly Band[] }) {
       about={props.about}
       notes={props.notes}
     >
-      <div class="states" onPointerLeave={() => setPointed(-1)}>
+      <div class="states" onPointerLeave={({ pointerType }) => pointerType !== 'touch' && setPointed(-1)}>
         <Index each={bands()}>
           {(band, at) => (
             <div

@@ -31,6 +31,9 @@ export interface TimeView {
   readonly goLive: () => void;
 }
 
+/** The last time of the range that can have a value. The link in a message may end in the future. */
+export const visibleEnd = (view: Pick<TimeView, 'range' | 'end'>): number => Math.min(view.range()[1], view.end());
+
 const SHORTEST_SECONDS = 4;
 
 /** Holds the parameters of the range. */

@@ -4,7 +4,7 @@ import { colour, startDrawing } from '../charts/canvas.ts';
 import { AXIS_WIDTH, ChartFrame } from '../charts/chart-frame.tsx';
 import { drawHeat, heatRamp } from '../charts/heat.ts';
 import { HeatScale } from '../charts/heat-scale.tsx';
-import { nearest } from '../charts/legend.tsx';
+import { nearest } from '../store/gaps.ts';
 import { timeMarks } from '../charts/time-axis.ts';
 import { heatRows } from './heat-rows.ts';
 import type { OverTime } from './panel-chart.tsx';

@@ -25,6 +25,19 @@ export function usualStep(times: readonly number[], loadedStep = 0): number {
   return Math.max(0.1, loadedStep, Math.min(LONGEST_STEP, steps[steps.length >> 1] ?? 1));
 }
 
+/** The index of the element of `times` that is nearest to `time`. */
+export function nearest(times: readonly number[], time: number): number {
+  const after = times.findIndex((candidate) => candidate >= time);
+  const next = after < 0 ? times.length - 1 : after;
+  return next > 0 && time - (times[next - 1] ?? 0) < (times[next] ?? 0) - time ? next - 1 : next;
+}
+
+/** The index of the row that stands for `time`; -1 in a gap. @param step the usual distance between rows. */
+export function rowAt(times: readonly number[], time: number, step: number): number {
+  const found = nearest(times, time);
+  return Math.abs((times[found] ?? Number.NaN) - time) <= GAP_STEPS * step ? found : -1;
+}
+
 /** Returns the gaps between rows, from the last row to `end`, and before the first row if it is known what was loaded. */
 export function gapsIn(times: readonly number[], end: number, loaded?: Loaded): Gap[] {
   const width = GAP_STEPS * usualStep(times, loaded?.step);

@@ -63,6 +63,9 @@ export function Compare() {
         />
         <div class="controls">
           <TimeControls view={view} />
+          <Show when={shown().length > 0}>
+            <WhatChanged view={view} hosts={shown()} />
+          </Show>
         </div>
       </div>
       <Notice text={problem()} />
@@ -94,7 +97,6 @@ export function Compare() {
                   {(metric) => <CompareChart metric={metric} hostIds={hostIds} view={view} />}
                 </For>
               </div>
-              <WhatChanged view={view} hosts={hostIds} />
             </>
           )}
         </Match>

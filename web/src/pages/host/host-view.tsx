@@ -66,6 +66,7 @@ function TabBar(props: { host: ShownHost; tab: Tab }) {
       <Show when={props.tab !== 'changes'}>
         <div class="controls">
           <TimeControls view={host.view} />
+          <WhatChanged view={host.view} hosts={[host.id]} />
         </div>
       </Show>
     </div>
@@ -100,7 +101,6 @@ export function HostView(props: { id: string }) {
             <p class="muted">This host reports no {tab()} in this time range.</p>
           </Show>
         </div>
-        <WhatChanged view={host.view} hosts={[props.id]} />
       </Show>
     </PageHosts.Provider>
   );

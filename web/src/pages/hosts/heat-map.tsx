@@ -41,6 +41,7 @@ export const heatWindow = (): HeatWindow =>
 /** Reads its metric, function, window and moment from the address. */
 export function HeatMap(props: { hosts: readonly Host[] }) {
   let canvas!: HTMLCanvasElement;
+  let isTouch = false;
   const [width, setWidth] = createSignal(0);
   const [isChoosing, setChoosing] = createSignal(false);
   const [pointed, setPointed] = createSignal<Pointed | null>(null);
@@ -107,7 +108,10 @@ export function HeatMap(props: { hosts: readonly Host[] }) {
 
   function open(event: MouseEvent): void {
     const cell = point(event);
-    if (cell === null) return;
+    // A finger cannot hover. So its first tap on a host shows the value.
+    const isFirstTap = isTouch && pointed()?.host !== cell?.host;
+    if (isFirstTap) setPointed(cell);
+    if (cell === null || isFirstTap) return;
     const around = Math.max(AROUND, terms().window.step);
     const [from, to] = [cell.time - around, cell.time + around].map((seconds) => Math.round(seconds * 1000));
     const isPast = terms().at !== null || (to ?? 0) < serverNow();
@@ -152,8 +156,10 @@ export function HeatMap(props: { hosts: readonly Host[] }) {
         style={{ height: `${layout().height + FOOT}px` }}
         role="img"
         aria-label={`${terms().metric.label} of ${props.hosts.length} hosts over ${terms().window.label}`}
-        onPointerMove={(event) => setPointed(point(event))}
-        onPointerLeave={() => setPointed(null)}
+        onPointerDown={({ pointerType }) => (isTouch = pointerType === 'touch')}
+        onPointerMove={(event) => event.pointerType !== 'touch' && setPointed(point(event))}
+        onPointerLeave={({ pointerType }) => pointerType !== 'touch' && setPointed(null)}
+        onPointerCancel={() => setPointed(null)}
         onClick={open}
       />
       <Show when={pointed()}>

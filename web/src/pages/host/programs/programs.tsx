@@ -1,14 +1,13 @@
 // The programs of a host: their CPU and memory as stacks, and a table of the moment under the cursor.
 import { createMemo, createSignal, For, Index, Show } from 'solid-js';
 import './programs.css';
-import { nearest } from '../../../charts/legend.tsx';
 import { LineChart } from '../../../charts/line-chart.tsx';
 import type { TimeView } from '../../../charts/time-view.ts';
 import { byteScale, decimal, type ValueScale } from '../../../charts/value-scale.ts';
 import type { PanelSpec } from '../../../panels/panel-spec.ts';
 import { bytes, day, duration, timeOfDay } from '../../../parts/format.ts';
 import type { RuleDraft } from '../../../parts/rule-dialog.tsx';
-import { usualStep } from '../../../store/gaps.ts';
+import { rowAt, usualStep } from '../../../store/gaps.ts';
 import { cores, OTHER, PROGRAM_METRICS, PROGRAM_NAME, type Resource, RESOURCES } from '../../../store/programs.ts';
 import type { HostSource } from '../host-data.ts';
 import { queryWriter } from '../host-queries.ts';
@@ -102,10 +101,9 @@ function Moment(props: { table: ProgramTable; step: number | undefined; view: Ti
   );
   const times = createMemo(() => rows().map((row) => props.table.times[row] ?? 0));
   const row = createMemo(() => {
-    const cursor = props.view.cursor();
-    const at = nearest(times(), cursor ?? props.view.range()[1]);
-    const isNear = cursor === null || Math.abs((times()[at] ?? 0) - cursor) <= 2.5 * usualStep(times(), props.step);
-    return isNear ? (rows()[at] ?? -1) : -1;
+    const [from, to] = props.view.range();
+    const time = props.view.cursor() ?? times().findLast((one) => one >= from && one <= to) ?? to;
+    return rows()[rowAt(times(), time, usualStep(times(), props.step))] ?? -1;
   });
   const shown = createMemo(() => {
     const [first, second] = order() === 'cpu' ? (['cpu', 'memory'] as const) : (['memory', 'cpu'] as const);
@@ -119,7 +117,7 @@ function Moment(props: { table: ProgramTable; step: number | undefined; view: Ti
   });
   const total = createMemo(() => shown().reduce((sum, program) => sum + program[order()], 0));
   const when = () => {
-    const ms = 1000 * (props.table.times[row()] ?? props.view.cursor() ?? 0);
+    const ms = 1000 * (props.table.times[row()] ?? props.view.cursor() ?? props.view.range()[1]);
     const step = props.step ?? 1;
     const time = `${day(ms) === day(Date.now()) ? '' : `${day(ms)} `}${timeOfDay(ms, step < 60)}`;
     return step > 1 ? `Mean of ${duration(step * 1000)} from ${time}` : `At ${time}`;
