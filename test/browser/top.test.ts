@@ -10,6 +10,7 @@ import { text as textOf } from 'node:stream/consumers';
 import type { Browser, Page } from 'playwright-core';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { Json } from '../../src/actors/base/api/table/json.ts';
 import { compressSnappy } from '../../src/actors/base/stores/snappy.ts';
 import { prometheus } from '../../src/core/data/proto/proto.ts';
 import { launchBrowser, query, titleOf, watchProblems } from '../support/browser.ts';
@@ -62,10 +63,7 @@ async function openTop(page: Page, cluster: ClusterProcess): Promise<void> {
   await page.locator(`[data-host="${HOT}"]`).waitFor();
 }
 
-test('the busiest hosts are on top, and bars keep their places while values change a little', async ({
-  page,
-  cluster,
-}) => {
+test('the busiest hosts are on top, in the order of their values', async ({ page, cluster }) => {
   await openTop(page, cluster);
   assert.is(await titleOf(page), 'Top CPU · vedette');
   await until('twelve are shown', async () => (await bars(page)).length === 12, 30_000);
@@ -77,7 +75,80 @@ test('the busiest hosts are on top, and bars keep their places while values chan
     page.locator('.race li .track i').evaluateAll((all) => all.map((bar) => bar.getAttribute('style')));
   const before = String(await lengths());
   await until('the bars change', async () => String(await lengths()) !== before);
-  assert.ok((await bars(page)).indexOf(HOT) < 2);
+  const figures = (await page.locator('.race li .figure').allInnerTexts()).map(Number.parseFloat);
+  assert.equal(
+    figures,
+    figures.toSorted((a, b) => b - a),
+  );
+});
+
+test('a counter is ranked by its rate whatever the address says, and a gauge has no increase', async ({
+  page,
+  cluster,
+}) => {
+  const functions = () => page.getByLabel('Function').locator('option').allInnerTexts();
+  for (const metric of ['in', 'system.network.io']) {
+    await page.goto(`${cluster.url}/top?metric=${metric}&fn=max`);
+    await page.locator('.race li .figure').first().waitFor();
+    assert.match(await page.locator('.race li .figure').first().innerText(), /B\/s$/);
+    assert.equal(await functions(), ['Rate per second', 'Increase']);
+  }
+  await page.goto(`${cluster.url}/top?fn=increase`);
+  await page.getByText('CPU is not a counter').waitFor();
+  assert.is(await page.getByLabel('Function').inputValue(), 'avg');
+  assert.not.ok((await functions()).includes('Increase'));
+});
+
+test('a host that is offline is marked on Top and on Compare, which ask only about their own hosts', async ({
+  page,
+  cluster,
+}) => {
+  await page.route(/\/api\/v1\/hosts\?hosts=/, async (route) => {
+    const list = (await (await route.fetch()).json()) as Json<'HostList'>;
+    const hosts = list.hosts.map((host) => (host.hostId === HOT ? { ...host, state: 'offline' } : host));
+    await route.fulfill({ json: { ...list, hosts } });
+  });
+  try {
+    for (const path of ['/top', `/compare?hosts=web-1,${HOT}`]) {
+      await page.goto(cluster.url + path);
+      await page.locator(`[data-host="${HOT}"] .pill`, { hasText: 'offline' }).waitFor();
+    }
+  } finally {
+    await page.unrouteAll({ behavior: 'ignoreErrors' });
+  }
+  const { hosts } = (await cluster.json(`/api/v1/hosts?hosts=${HOT},web-1,nobody`)) as Json<'HostList'>;
+  assert.equal(
+    hosts.map(({ hostId }) => hostId),
+    ['web-1', HOT],
+  );
+});
+
+test('on a phone, Hosts loads only the rows on the screen, counts what the search finds, and a tap shows a value', async ({
+  browser,
+  cluster,
+}) => {
+  const page = await browser.newPage({ viewport: { width: 390, height: 600 }, hasTouch: true });
+  const loaded = new Set<string>();
+  page.on('request', (request) => {
+    if (request.url().endsWith('/query/batch'))
+      for (const { hostId } of request.postDataJSON().requests) loaded.add(hostId);
+  });
+  await page.goto(`${cluster.url}/hosts?sort=name`);
+  const [first, last] = [page.locator('tbody tr').first(), page.locator('tbody tr').last()];
+  await first.filter({ hasText: '%' }).waitFor();
+  assert.not.ok(loaded.has((await last.getAttribute('data-host')) ?? ''));
+  await last.scrollIntoViewIfNeeded();
+  await last.filter({ hasText: '%' }).waitFor();
+  await page.getByLabel('Search hosts').fill('web-1,web-3');
+  await page.getByRole('button', { name: /\b2 online/ }).waitFor();
+
+  await page.goto(`${cluster.url}/hosts/${HOT}`);
+  const chart = page.locator('.chart').first();
+  await chart.locator('.plot').tap();
+  await chart.locator('.cursor time').waitFor();
+  await chart.locator('h2').tap();
+  await chart.locator('.cursor').waitFor({ state: 'detached' });
+  await page.close();
 });
 
 test('users can find any metric by a part of its name, and the address has the query', async ({ page, cluster }) => {
@@ -243,6 +314,31 @@ test('selected hosts, and those of a search, are compared with a line each', asy
   await legend.filter({ hasText: /^nas-1:910025 %nas-2:9100–$/ }).waitFor();
 });
 
+test('a link shows the last minutes of a host that has stopped, and a dash for the time after them', async ({
+  page,
+  cluster,
+}) => {
+  const lastMs = Date.now() - 10 * 60_000;
+  await scrape(cluster.url, 'crashed:9100', lastMs, 0.5);
+  const cpu = page
+    .locator('.chart', { has: page.getByRole('heading', { name: 'CPU', exact: true }) })
+    .locator('.legend b')
+    .first();
+  const open = (toMs: number) => page.goto(`${cluster.url}/hosts/crashed:9100?from=${toMs - 60_000}&to=${toMs}`);
+  await until('it has a figure', async () => {
+    const { rows } = (await cluster.json(
+      '/api/v1/topk?metric=system.cpu.utilization&hosts=crashed:9100',
+    )) as Json<'TopK'>;
+    return rows.length > 0;
+  });
+  // This is more than 15 minutes ago, but less than 15 minutes before the host's last sample.
+  await open(lastMs - 7 * 60_000);
+  await cpu.filter({ hasText: '50 %' }).waitFor();
+  await open(lastMs + 5 * 60_000);
+  await page.getByText('has no rows in this time range').waitFor();
+  assert.is(await cpu.innerText(), '–');
+});
+
 const legend = (page: Page, within: string) => page.locator(`${within} .legend span`).allInnerTexts();
 
 test('the heat map opens any metric in Explore, and there the fullest disk is a writable one, too', async ({
@@ -268,10 +364,10 @@ test('the heat map and a search by labels say when a shard is missing', async ({
   await addTo(/\/api\/v1\/series\?/, { warnings: [reason] });
   try {
     await page.goto(`${cluster.url}/hosts?as=heat`);
-    await page.getByText(`Incomplete: ${reason}`).waitFor();
+    await page.getByText(`heat map may be old or incomplete: ${reason}`).waitFor();
     for (const path of ['/hosts', '/compare']) {
       await page.goto(`${cluster.url}${path}?q=role%3Dnas`);
-      await page.getByText(`Some hosts may be missing: ${reason}`).waitFor();
+      await page.getByText(`hosts may be old or incomplete: ${reason}`).waitFor();
     }
   } finally {
     await page.unrouteAll({ behavior: 'ignoreErrors' });

@@ -8,13 +8,13 @@ import { onSteps } from '../../../web/src/store/steps.ts';
 import { searchHosts } from '../../../web/src/store/host-search.ts';
 import { sortHosts } from '../../../web/src/pages/hosts/choose-hosts.ts';
 import { leaderless } from '../../../web/src/parts/elections.ts';
-import { figuresOf, sortValue } from '../../../web/src/pages/hosts/figures.ts';
-import { nextPlaces } from '../../../web/src/pages/top/places.ts';
+import { figuresOf } from '../../../web/src/pages/hosts/figures.ts';
 import { createLoader } from '../../../web/src/parts/loader.ts';
 import { ruleName } from '../../../web/src/parts/rule-name.ts';
 import type { Host } from '../../../web/src/store/host.ts';
-import { breakAtGaps, gapsIn } from '../../../web/src/store/gaps.ts';
+import { breakAtGaps, gapsIn, rowAt, silenceAt } from '../../../web/src/store/gaps.ts';
 import { createHostRows } from '../../../web/src/store/host-rows.ts';
+import { functionFor, metricOf } from '../../../web/src/store/metrics.ts';
 import { gauge, rate, sum, withinSteps, withValues } from '../../../web/src/store/points.ts';
 import { createRepeats } from '../../../src/client/repeats.ts';
 import type { Rows } from '../../../web/src/stream/rows.ts';
@@ -209,7 +209,6 @@ test("a host's figures come from derived series and totals, or from the devices 
   for (const name of ['eno1', 'eno2'])
     add([1, 2, 3, 4], 'system.network.io', { ...receive, 'network.interface.name': name }, (at) => 500 * at);
   assert.equal(figuresOf(host), { cpu: 0.5, memory: null, disk: null, in: 1000, out: null, load: null });
-  assert.is(sortValue(host, 'cpu'), 0.375);
   add([3, 4], 'system.network.host.io', receive, (at) => 700 * at);
   assert.is(figuresOf(host).in, 700);
   for (const [path, used, readonly] of [['/', 0.4, 0] as const, ['/usr', 1, 1] as const]) {
@@ -241,20 +240,33 @@ test('rules about different hosts have different names, however long the name of
   for (const name of [...names, ruleName([':load', 'any'])]) assert.match(name, /^[A-Za-z0-9][\w.-]{0,63}$/);
 });
 
-test('a bar changes its place only if the difference is clear', () => {
-  const ranked = (values: Record<string, number>) =>
-    Object.entries(values)
-      .map(([hostId, value]) => ({ hostId, value }))
-      .sort((a, b) => b.value - a.value);
-  const first = nextPlaces([], ranked({ a: 90, b: 80, c: 70 }));
-  assert.equal(first, ['a', 'b', 'c']);
+test('a counter is ranked by its growth whatever the address says, and a gauge never is', () => {
+  const used = (wanted: string | null, id: string, isCounter?: boolean) =>
+    functionFor(
+      wanted,
+      metricOf(id),
+      isCounter === undefined ? undefined : { metric: id, labels: {}, unit: '', isCounter },
+    );
+  assert.equal([used('max', 'in'), used('last', 'write'), used('increase', 'in')], ['rate', 'rate', 'increase']);
+  assert.equal([used(null, 'site.requests', true), used('p95', 'site.requests', true)], ['rate', 'rate']);
+  assert.equal([used('increase', 'cpu'), used('rate', 'disk'), used('p95', 'cpu')], ['avg', 'max', 'p95']);
+  assert.is(used('increase', 'node_load1', false), 'avg');
+  assert.is(used('rate', 'http_seconds_count', false), 'rate', 'remote write does not say that this is a counter');
+});
+
+test('no row stands for a time in a gap', () => {
+  const times = [1, 2, 3, 600, 601];
   assert.equal(
-    nextPlaces(first, ranked({ a: 80, b: 81, c: 70 })),
-    ['a', 'b', 'c'],
-    'a lead of one percent is not enough',
+    [3.4, 5, 60, 599, 700].map((time) => rowAt(times, time, 1)),
+    [2, 2, -1, 3, -1],
   );
-  assert.equal(nextPlaces(first, ranked({ a: 80, b: 81, c: 99 })), ['c', 'a', 'b']);
-  assert.equal(nextPlaces(first, ranked({ a: 80, new: 75, c: 70 })), ['a', 'new', 'c'], 'b is no longer in the result');
+  assert.is(rowAt([], 0, 1), -1);
+});
+
+test('a host is silent after three of its own intervals', () => {
+  assert.is(silenceAt([0, 5, 10], 5, 25), 0);
+  assert.is(silenceAt([0, 5, 10], 5, 75), 60);
+  assert.is(silenceAt([0, 60, 120], 5, 200), 0, 'an exporter is scraped once a minute');
 });
 
 test('a shard had no leader while there was an election and nobody led', () => {

@@ -121,7 +121,9 @@ export function LineChart(props: LineChartProps) {
         <Legend
           scale={props.scale}
           view={props.view}
-          end={props.isComplete ? (props.times[nearest(props.times, props.view.range()[1])] ?? 0) : visibleEnd(props.view)}
+          end={
+            props.isComplete ? (props.times[nearest(props.times, props.view.range()[1])] ?? 0) : visibleEnd(props.view)
+          }
           times={filled().times}
           step={
             props.isComplete

@@ -1,8 +1,10 @@
 // The state of a host: a mark, and a text if something is wrong.
 import { Show } from 'solid-js';
+import { type Answer, lastValue } from '../answers/answer.ts';
 import { hostPath, link } from '../frame/address.ts';
 import { alertsOf, isUrgent } from '../store/alerts.ts';
 import { isClusterUnavailable } from '../store/cluster.ts';
+import { type HostList, isOutdated } from '../store/fleet.ts';
 import { type Host, hostName } from '../store/host.ts';
 import { linkState, serverNow } from '../stream/connection.ts';
 import { duration } from './format.ts';
@@ -62,6 +64,28 @@ export const toneOf = (state: string): string => TONES[state] ?? '';
 
 export const StateMark = (props: { state: string }) => (
   <i class="mark" data-state={props.state} role="img" aria-label={props.state} />
+);
+
+/** Describes what is wrong with one of the hosts of `createHostStates`. Null if nothing is, or if that is not known. */
+export function troubleOf(states: Answer<HostList>, hostId: string): Trouble | null {
+  const host = isOutdated(states) ? undefined : lastValue(states)?.hosts.find((one) => one.hostId === hostId);
+  if (host === undefined || !isOld(host) || stateOf(host) === 'unknown') return null;
+  return { text: stateText(host, 0), tone: toneOf(stateOf(host)) };
+}
+
+export interface Trouble {
+  readonly text: string;
+  readonly tone: string;
+}
+
+export const TroublePill = (props: { trouble: Trouble | null }) => (
+  <Show when={props.trouble}>
+    {(trouble) => (
+      <span class="pill" data-tone={trouble().tone}>
+        {trouble().text}
+      </span>
+    )}
+  </Show>
 );
 
 /** Links to the alerts that are firing. The offline alert is left out, because the host's state already shows it. */

@@ -51,6 +51,17 @@ export function gapsIn(times: readonly number[], end: number, loaded?: Loaded): 
   return gaps;
 }
 
+/** As for the state `stale`: a host is silent after this many seconds, and this many of its intervals. */
+const SILENT = { seconds: 15, intervals: 3 };
+
+/** The seconds for which a host had been silent at `end`; 0 if it was reporting. @param times the steps in which it had values. */
+export function silenceAt(times: readonly number[], step: number, end: number): number {
+  const age = end - (times.at(-1) ?? 0) - step;
+  // A single sample does not tell the interval, which may be a minute.
+  const interval = times.length > 1 ? usualStep(times, step) : 60;
+  return age > Math.max(SILENT.seconds, SILENT.intervals * interval) ? age : 0;
+}
+
 /** Adds an empty row in each gap, so that lines are interrupted there. */
 export function breakAtGaps(
   times: readonly number[],

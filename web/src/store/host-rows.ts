@@ -1,4 +1,5 @@
 // The rows of one host in the browser: a column of timestamps, and a column of values for each series, oldest first. Old rows are dropped.
+import type { Json } from '../parts/api.ts';
 import type { Rows, Series } from '../stream/rows.ts';
 import { DERIVED_FROM } from './agent-series.ts';
 
@@ -15,6 +16,8 @@ export interface Table {
   /** By `name` or `name{key="value",…}`. */
   readonly columns: ReadonlyMap<string, Column>;
 }
+
+export const NO_TABLE: Table = { times: [], columns: new Map() };
 
 export interface HostRows extends Table {
   add(rows: Rows): void;
@@ -49,6 +52,22 @@ function indexOf(times: readonly number[], time: number): number {
     else high = middle;
   }
   return low;
+}
+
+/** A series that the brokers have reduced is no counter: the differences between its steps are not its growth. */
+export function rowsOf({ hostId, timestamps, columns }: Json<'HostMetrics'>, isReduced = false): Rows {
+  return {
+    hostId,
+    timestamps,
+    series: columns.map(({ metric, labels, unit, kind }) => ({
+      metric,
+      labels,
+      unit,
+      isReduced,
+      isCounter: !isReduced && kind === 'counter',
+    })),
+    value: (s, r) => columns[s]?.values[r] ?? Number.NaN,
+  };
 }
 
 export function createHostRows(keepSeconds: number): HostRows {

@@ -52,6 +52,27 @@ export const metricOf = (id: string): Metric =>
 export const aggregatedAs = ({ id, selector }: Metric): string =>
   id === 'disk' ? 'system.filesystem.host.utilization' : selector;
 
+/** Remote write and untyped pages do not say what a counter is. A gauge with such a name may be one. */
+const LIKE_A_COUNTER = /_(?:total|sum|count|bucket)(?:\{|$)/;
+
+/** The functions of a series that only grows. They take each fall for a restart. */
+export const isOfGrowth = (fn: string): boolean => fn === 'rate' || fn === 'increase';
+
+/**
+ * A counter's own value is a total since some start, which says nothing about the window. A gauge has no growth.
+ * @param series one of the metric; not needed for a main metric.
+ */
+export function suits(fn: string, metric: Metric, series: Series | undefined): boolean {
+  if (series?.isCounter ?? metric.fn === 'rate') return isOfGrowth(fn);
+  return !isOfGrowth(fn) || LIKE_A_COUNTER.test(metric.selector);
+}
+
+/** The function that was asked for, if it suits the metric; otherwise the usual one. */
+export function functionFor(wanted: string | null, metric: Metric, series: Series | undefined): string {
+  if (wanted !== null && suits(wanted, metric, series)) return wanted;
+  return series?.isCounter === true ? 'rate' : metric.fn;
+}
+
 const isShare = (metric: string) => metric.endsWith('.utilization');
 
 /** Reduces several series of a host to one value per row: the highest for ratios, otherwise the sum. */

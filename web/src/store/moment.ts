@@ -2,14 +2,13 @@
 //
 // Invariant: a view of a moment has only values from samples up to that moment, and no present state or alert.
 // Times are in seconds since 1970.
-import { type Accessor, createEffect, createSignal, onCleanup } from 'solid-js';
 import { hostPath, query, setQuery } from '../frame/address.ts';
-import { isTransient, messageOf } from '../parts/api.ts';
 import { serverNow } from '../stream/connection.ts';
 import { retention } from './cluster.ts';
 
 const MINUTE = 60;
-const RETRY_MS = 5_000;
+/** A query of a long range may have to read many files. */
+export const LONG_PATIENCE_MS = 15_000;
 
 /** Null for the present. */
 export function moment(): number | null {
@@ -44,39 +43,3 @@ export function chartsUntilMoment(seconds: number): string {
 
 export const hostPathUntilMoment = (hostId: string, seconds: number): string =>
   moment() === null ? hostPath(hostId) : `${hostPath(hostId)}?${chartsUntilMoment(seconds)}`;
-
-export interface PastAnswer<Answer> {
-  /** Null until the answer to the current question has arrived. */
-  readonly answer: Accessor<Answer | null>;
-  readonly problem: Accessor<string | null>;
-}
-
-/**
- * Asks once, and again if a signal changes that `ask` has read before its first pause, or if the brokers were unavailable.
- * @param ask returns null if there is nothing to ask.
- */
-export function usePastAnswer<Answer>(ask: () => Promise<Answer> | null): PastAnswer<Answer> {
-  const [answer, setAnswer] = createSignal<Answer | null>(null);
-  const [problem, setProblem] = createSignal<string | null>(null);
-  const [attempt, setAttempt] = createSignal(0);
-  createEffect(() => {
-    attempt();
-    let isOutdated = false;
-    let retry: ReturnType<typeof setTimeout> | undefined;
-    onCleanup(() => {
-      isOutdated = true;
-      clearTimeout(retry);
-    });
-    setAnswer(null);
-    setProblem(null);
-    ask()?.then(
-      (found) => isOutdated || setAnswer(() => found),
-      (error: unknown) => {
-        if (isOutdated) return;
-        setProblem(messageOf(error));
-        if (isTransient(error)) retry = setTimeout(() => setAttempt((count) => count + 1), RETRY_MS);
-      },
-    );
-  });
-  return { answer, problem };
-}

@@ -1,10 +1,13 @@
 // The names and units of the series that hosts report.
-import { type Accessor, createEffect, createMemo, createSignal, onCleanup } from 'solid-js';
+import { type Accessor, createMemo } from 'solid-js';
+import { type Answer, fresh, lastValue } from '../answers/answer.ts';
+import { createAnswer } from '../answers/read.ts';
 import { request } from '../parts/api.ts';
-import { subscribe } from '../stream/connection.ts';
 import type { Series } from '../stream/rows.ts';
+import { rowsOf } from './host-rows.ts';
+import { fetchHosts } from './long-lists.ts';
 import { mainMetrics, type Metric } from './metrics.ts';
-import { moment, rangeUntil, usePastAnswer } from './moment.ts';
+import { LONG_PATIENCE_MS, moment, rangeUntil } from './moment.ts';
 
 export interface SeriesName {
   /** `name`, or `name{label=value}` with a label that is a state, a mode or a direction. */
@@ -13,7 +16,11 @@ export interface SeriesName {
 }
 
 const HOSTS_SAMPLED = 12;
-const BACKFILL_MS = 15_000;
+/** Exporters are scraped about once a minute at worst. */
+const RECENT = '-2m';
+/** A metric that no host reports may appear at any time. The kind of one that exists hardly ever changes. */
+const EVERY_MS = { missing: 10_000, found: 3_600_000 };
+const KNOWN = fresh(undefined);
 const KIND_LABEL = /\.(state|mode|direction)$/;
 
 function namesOf({ metric, labels, isCounter }: Series): SeriesName[] {
@@ -26,83 +33,59 @@ function spread<Item>(items: readonly Item[], count: number): Item[] {
   return Array.from({ length: Math.min(count, items.length) }, (_, at) => items[Math.floor(at * step)] as Item);
 }
 
-async function askSeries(selector: string, range: ReturnType<typeof rangeUntil>): Promise<Series | undefined> {
-  const { rows } = await request('GET /api/v1/topk', { query: { metric: selector, fn: 'count', k: '1', ...range } });
-  const id = rows[0]?.hostId;
-  if (id === undefined) return undefined;
-  const query = { metrics: selector, fn: 'last', ...range };
-  const [column] = (await request('GET /api/v1/hosts/{id}/metrics', { params: { id }, query })).columns;
-  return column && { ...column, isCounter: column.kind === 'counter' };
+interface Sought {
+  readonly metric: string;
+  readonly start: string;
+}
+
+async function askSeries({ metric, ...range }: Sought, signal: AbortSignal): Promise<Series | null> {
+  const top = await request('GET /api/v1/topk', { query: { metric, fn: 'count', k: '1', ...range }, signal });
+  const id = top.rows[0]?.hostId;
+  if (id === undefined && !top.complete) throw new Error(top.incompleteReason);
+  if (id === undefined) return null;
+  const query = { metrics: metric, fn: 'last', ...range };
+  const found = await request('GET /api/v1/hosts/{id}/metrics', { params: { id }, query, signal });
+  // The brokers compute some metrics only for rankings.
+  return rowsOf(found).series[0] ?? { metric, labels: {}, unit: '', isCounter: false };
 }
 
 /**
- * Finds a series of the metric, which has its unit and kind. Undefined until a host has reported one, and for the main metrics, which are
- * known.
- * @param window at a moment of the past, the series is from this many seconds before it.
+ * Finds a series of the metric, which has its unit and kind. Null if no host reports one, and undefined for the main metrics, which are known.
+ * @param window the series is from this many seconds before the moment of the page.
  */
-export function useSeries(metric: Accessor<Metric>, window: Accessor<number>): Accessor<Series | undefined> {
-  const [series, setSeries] = createSignal<Series>();
-  const selector = createMemo(() => (mainMetrics.includes(metric()) ? null : metric().selector));
-  const [at, seconds] = [createMemo(moment), createMemo(window)];
-  const past = usePastAnswer(() => {
-    const [name, time] = [selector(), at()];
-    return name === null || time === null ? null : askSeries(name, rangeUntil(time, seconds()));
+export function useSeries(
+  metric: Accessor<Metric>,
+  window: Accessor<number>,
+): Accessor<Answer<Series | null | undefined>> {
+  const isMain = createMemo(() => mainMetrics.includes(metric()));
+  const found = createAnswer({
+    name: 'a series of a metric',
+    input(): Sought | null {
+      const at = moment();
+      const range = at === null ? { start: `-${window()}s` } : rangeUntil(at, window());
+      return isMain() ? null : { metric: metric().selector, ...range };
+    },
+    ask: askSeries,
+    everyMs: (last) => (last ? EVERY_MS.found : EVERY_MS.missing),
+    patienceMs: LONG_PATIENCE_MS,
   });
-  createEffect(() => {
-    setSeries(undefined);
-    const name = selector();
-    if (name === null || at() !== null) return;
-    const unsubscribe = subscribe(
-      { hosts: ['*'], metrics: [name], delivery: 'latest', backfillMs: BACKFILL_MS },
-      {
-        data({ rows }) {
-          const found = rows.flatMap((part) => part.series)[0];
-          if (found === undefined) return;
-          setSeries(found);
-          unsubscribe();
-        },
-      },
-    );
-    onCleanup(unsubscribe);
-  });
-  return () => past.answer() ?? series();
+  return () => (isMain() ? KNOWN : found());
+}
+
+async function askNames(_: undefined, signal: AbortSignal): Promise<SeriesName[]> {
+  const { hosts } = await fetchHosts();
+  const reporting = hosts.filter(({ state }) => state !== 'offline' && state !== 'removed');
+  const requests = spread(reporting, HOSTS_SAMPLED).map(({ hostId }) => ({ hostId, fn: 'last', start: RECENT }));
+  const { results } = await request('POST /api/v1/query/batch', { body: { requests }, signal });
+  const names = results.flatMap((one) => ('response' in one ? rowsOf(one.response).series.flatMap(namesOf) : []));
+  return [...new Map(names.map((name) => [name.id, name])).values()].sort((a, b) => (a.id < b.id ? -1 : 1));
 }
 
 /**
  * The names of series, sorted. They are requested from a few hosts in different places of the list, because kinds of hosts have different
- * series. The list grows as responses arrive.
+ * series. Until they arrive, users can choose a main metric, or type a name.
  */
 export function useSeriesNames(): Accessor<readonly SeriesName[]> {
-  const [names, setNames] = createSignal<readonly SeriesName[]>([]);
-  const found = new Map<string, SeriesName>();
-  let unsubscribe: (() => void) | null = null;
-  let isGone = false;
-
-  async function ask(): Promise<void> {
-    const { hosts } = await request('GET /api/v1/hosts');
-    const sampled = spread(hosts, HOSTS_SAMPLED).map(({ hostId }) => hostId);
-    if (isGone || sampled.length === 0) return;
-    const silent = new Set(sampled);
-    unsubscribe = subscribe(
-      { hosts: sampled, metrics: [], delivery: 'latest', backfillMs: BACKFILL_MS },
-      {
-        data({ rows }) {
-          for (const { hostId, series } of rows) {
-            if (!silent.delete(hostId)) continue;
-            for (const name of series.flatMap(namesOf)) found.set(name.id, name);
-          }
-          setNames([...found.values()].sort((a, b) => (a.id < b.id ? -1 : 1)));
-          if (silent.size === 0) unsubscribe?.();
-        },
-      },
-    );
-  }
-
-  // If the request fails, users can choose a main metric, or type a name.
-  ask().catch(() => {});
-  onCleanup(() => {
-    isGone = true;
-    unsubscribe?.();
-  });
-  return names;
+  const names = createAnswer({ name: 'names of series', ask: askNames });
+  return () => lastValue(names()) ?? [];
 }

@@ -6,6 +6,7 @@ import type { Route } from '../../base/api/http-route.ts';
 import { createListChanges } from '../../base/api/list-changes.ts';
 import { createFetchHosts, type HostAnswer } from './fetch-hosts.ts';
 import type { QueryPool } from '../../base/api/query-client.ts';
+import { listOf } from '../../base/api/query-parameters.ts';
 import { route } from '../../base/api/route.ts';
 
 /** Otherwise every heartbeat would be a change. */
@@ -27,7 +28,9 @@ export function hostRoutes(pool: QueryPool): Route[] {
 
   return [
     route('GET /api/v1/hosts', async ({ query }) => {
-      const list = await listHosts([]);
+      const ids = listOf(query, 'hosts').map((id) => parseHostId(id, 'hosts'));
+      const list = await listHosts(ids);
+      if (ids.length > 0) return list;
       const { has, fields } = changesOf(list.hosts, query.get('since'));
       return { ...list, hosts: list.hosts.filter(has), ...fields };
     }),

@@ -3,13 +3,15 @@
 //   ?q=db-*                those that a search finds (store/host-search.ts)
 //   ?hosts=web-1,web-3     exactly these ids
 import { createMemo, For, Match, Show, Switch } from 'solid-js';
-import { Notice } from '../../parts/problem.tsx';
+import { AnswerNote } from '../../answers/answered.tsx';
 import './compare.css';
 import { strokeOf } from '../../charts/strokes.ts';
 import { createPageView, TimeControls } from '../../charts/time-controls.tsx';
 import { WhatChanged } from '../../explain/what-changed.tsx';
 import { hostPath, link, query, setQuery } from '../../frame/address.ts';
 import { count } from '../../parts/format.ts';
+import { troubleOf, TroublePill } from '../../parts/host-state.tsx';
+import { createHostStates } from '../../store/fleet.ts';
 import { useFoundHosts } from '../../store/found-hosts.ts';
 import { hostName } from '../../store/host.ts';
 import { mainMetrics } from '../../store/metrics.ts';
@@ -23,7 +25,7 @@ export function Compare() {
   const view = createPageView();
   const search = () => query('q') ?? '';
   const named = () => [...new Set(query('hosts')?.split(',').filter(Boolean))];
-  const { found: matching, problem } = useFoundHosts(
+  const { found: matching, answer } = useFoundHosts(
     () => (named().length > 0 ? '' : search()),
     () => (view.isLive() ? null : view.range()[1]),
   );
@@ -36,6 +38,9 @@ export function Compare() {
   const shown = createMemo((before: string[]) => found()?.ids.slice(0, HOSTS_MAX) ?? before, [], {
     equals: (a, b) => a.join() === b.join(),
   });
+  // A range of the past has no present states.
+  const states = createHostStates(() => (view.isLive() ? shown() : []));
+  const isSure = () => named().length > 0 || search().trim() === '' || answer().state === 'fresh';
   const ofTime = () => {
     const kept = ['window', 'from', 'to'].flatMap((name) => (query(name) === null ? [] : [[name, query(name) ?? '']]));
     return kept.length === 0 ? '' : `?${new URLSearchParams(kept)}`;
@@ -68,7 +73,8 @@ export function Compare() {
           </Show>
         </div>
       </div>
-      <Notice text={problem()} />
+      <AnswerNote answer={answer()} what="the hosts" />
+      <AnswerNote answer={states()} what="the states of the hosts" />
       <Show when={(found()?.ids.length ?? 0) > HOSTS_MAX}>
         <p class="notice" role="status">
           These are the first {HOSTS_MAX} of {count(found()?.ids.length ?? 0, 'host')}. Narrow the search, or see all in
@@ -85,10 +91,11 @@ export function Compare() {
                     <li class="pill" data-host={hostId}>
                       <i data-pattern={strokeOf(at()).pattern} style={{ color: `var(${strokeOf(at()).colour})` }} />
                       <a href={link(hostPath(hostId) + ofTime())}>{hostName(hostId)}</a>
+                      <TroublePill trouble={view.isLive() ? troubleOf(states(), hostId) : null} />
                     </li>
                   )}
                 </For>
-                <Show when={found()?.unmatched.length}>
+                <Show when={isSure() && found()?.unmatched.length}>
                   <li class="muted small">No host matches {found()?.unmatched.join(', ')}.</li>
                 </Show>
               </ul>
@@ -100,10 +107,10 @@ export function Compare() {
             </>
           )}
         </Match>
-        <Match when={found() === null}>
-          <p class="muted">Waiting for the brokers …</p>
+        <Match when={!isSure() && answer().state === 'loading'}>
+          <p class="muted loading">Waiting for the brokers …</p>
         </Match>
-        <Match when={true}>
+        <Match when={isSure()}>
           <section class="card empty">
             <h2>{search().trim() === '' ? 'Choose the hosts to compare' : `No host matches “${search()}”`}</h2>
             <p class="muted">

@@ -49,7 +49,12 @@ function LiveCharts(props: { host: ShownHost; leaderless: Gap[] }) {
     ),
   );
   return (
-    <div class="charts" data-rows={source.rows.times.length + 0 * source.version()} data-newest={newestRow()}>
+    <div
+      class="charts"
+      data-answer={seen().answer.state}
+      data-rows={source.rows.times.length + 0 * source.version()}
+      data-newest={newestRow()}
+    >
       <For each={broker === '' ? hostCharts : brokerCharts}>
         {(chart) => {
           const lines = createMemo(() => chart.lines(table()));
@@ -115,7 +120,7 @@ export function ChartsTab(props: { host: ShownHost }) {
   const leaderless = useGaps(host);
   const rest = createMemo(() => new Set([...(host.metrics()?.others ?? [])].filter((metric) => !isOfService(metric))));
   // Without the memo, each new row would create the other charts and their search again.
-  const hasRows = createMemo(() => newestRow() !== undefined);
+  const hasRows = createMemo(() => newestRow() !== undefined || host.table().times.length > 0);
   const others = (title: 'All metrics' | 'Other metrics' | '') => (
     <OtherMetrics hostId={id} title={title} metrics={rest()} view={view} onAlert={host.setDraft} />
   );
@@ -129,7 +134,12 @@ export function ChartsTab(props: { host: ShownHost }) {
           </p>
         )}
       </Show>
-      <Show when={hasRows() ? host.table().times.length === 0 : source.problem() === null && rest().size === 0}>
+      <Show
+        when={
+          host.isKnown() &&
+          (hasRows() ? host.values().times.length === 0 : source.problem() === null && rest().size === 0)
+        }
+      >
         <p class="muted">
           {view.isLive() && !hasRows() ? `Waiting for rows of ${id} …` : `${id} has no rows in this time range.`}
         </p>

@@ -1,5 +1,6 @@
 // The file systems of a host: a chart of their space, and a table. A host may have hundreds, so they are not among the live rows.
 import { createMemo, createSignal, Index, Show } from 'solid-js';
+import { AnswerNote } from '../../answers/answered.tsx';
 import type { TimeView } from '../../charts/time-view.ts';
 import { shareScale } from '../../charts/value-scale.ts';
 import { promqlLabel } from '../../panels/promql-names.ts';
@@ -57,11 +58,7 @@ const Fill = (props: { mount: Mount }) => (
 );
 
 export function FileSystems(props: { hostId: string; view: TimeView; onAlert: () => void }) {
-  const { answer, problem } = useStepped(
-    props.view,
-    () => true,
-    (range) => askLast(props.hostId, SELECTORS, range),
-  );
+  const { answer, value } = useStepped(props.view, (range) => askLast(props.hostId, SELECTORS, range));
   const [showsAll, setShowsAll] = createSignal(false);
   const [chosen, setChosen] = createSignal<string | null>(null);
   /** Those with a problem first, then the fullest. Nothing can fill a read-only one. */
@@ -71,7 +68,7 @@ export function FileSystems(props: { hostId: string; view: TimeView; onAlert: ()
     );
     const weightOf = ({ path, used = 0, readonly, forced, unreadable }: Mount) =>
       (alerted.has(path) || forced || unreadable ? 2 : readonly ? -2 : 0) + Math.round(used * 100) / 100;
-    return mountsOf(answer() ?? []).sort((a, b) => weightOf(b) - weightOf(a) || (a.path < b.path ? -1 : 1));
+    return mountsOf(value() ?? []).sort((a, b) => weightOf(b) - weightOf(a) || (a.path < b.path ? -1 : 1));
   });
   const charted = createMemo(
     () =>
@@ -85,10 +82,7 @@ export function FileSystems(props: { hostId: string; view: TimeView; onAlert: ()
     chosen() === null && mounts().length > LINES_MAX ? `Disk space · ${LINES_MAX} of ${mounts().length}` : 'Disk space';
   const isCharted = ({ series }: Column) => !isForeign(series) && charted().split('\n').includes(pathOf(series));
   return (
-    <Show
-      when={mounts().length > 0}
-      fallback={problem() && <p class="muted">File systems cannot be read: {problem()}</p>}
-    >
+    <Show when={mounts().length > 0} fallback={<AnswerNote answer={answer()} what="the file systems" />}>
       <SteppedChart
         hostId={props.hostId}
         metric={USED}
@@ -103,13 +97,14 @@ export function FileSystems(props: { hostId: string; view: TimeView; onAlert: ()
         alerts={marksOfMetric(USED, false, props.hostId)}
         onAlert={props.onAlert}
       />
-      <section class="card panel mounts">
+      <section class="card panel mounts" data-answer={answer().state}>
         <header>
           <h2>File systems</h2>
           <Show when={mounts().length > LINES_MAX}>
             <span class="muted small">the fullest first; press one for its chart</span>
           </Show>
         </header>
+        <AnswerNote answer={answer()} what="the file systems" />
         <div class="rows">
           <table>
             <thead>

@@ -1,17 +1,19 @@
 // The rows and facts of one host. Live rows are added as they arrive, and older ones are loaded when they are viewed.
-import { type Accessor, createEffect, createMemo, createSignal, onCleanup } from 'solid-js';
-import { isSameJson } from '../../../../src/core/base/collections.ts';
-import type { Range } from '../../charts/time-view.ts';
-import { ApiError, isTransient, messageOf, request } from '../../parts/api.ts';
-import { retention } from '../../store/cluster.ts';
+import { type Accessor, createEffect, createMemo, createSignal, on, onCleanup } from 'solid-js';
+import { type Answer, lastValue } from '../../answers/answer.ts';
+import { unlessGone } from '../../answers/change.ts';
+import { createAnswer } from '../../answers/read.ts';
+import type { Range, TimeView } from '../../charts/time-view.ts';
+import { type Json, request } from '../../parts/api.ts';
+import { isOutdated } from '../../store/fleet.ts';
 import type { Loaded } from '../../store/gaps.ts';
 import type { Host } from '../../store/host.ts';
-import { createHostRows, type HostRows, type Table } from '../../store/host-rows.ts';
+import { createHostRows, type HostRows, rowsOf, type Table } from '../../store/host-rows.ts';
 import { type SubscribeOptions, serverNow, subscribe } from '../../stream/connection.ts';
-import type { Rows } from '../../stream/rows.ts';
-import { askExtremes, askPast, askRows, type Extremes, type PastRange, pastRange } from './past.ts';
+import { askColumns, askExtremes, askPast, type Extremes } from './past.ts';
+import { useStepped } from './stepped.ts';
 
-/** The page keeps every row for this long. Older rows are requested in steps when they are viewed. */
+/** The page has every row of this many seconds up to the host's last one. Older rows are requested in steps when they are viewed. */
 const LIVE_SECONDS = 15 * 60;
 /** The stream starts this far in the past. Earlier rows come from a single request, whose answer may be this old without leaving a gap. */
 const STREAMED_SECONDS = 60;
@@ -24,22 +26,33 @@ export interface Seen {
   /** Undefined until the requested rows have arrived. */
   readonly loaded: Loaded | undefined;
   readonly extremes: Extremes;
+  /** Only if it is fresh, the table has all rows that there are. */
+  readonly answer: Answer<unknown>;
 }
 
 export interface HostSource {
   readonly rows: HostRows;
   /** Changes when rows have arrived. */
   readonly version: Accessor<number>;
+  /** Null if the cluster does not know this host. */
+  readonly answer: Accessor<Answer<Host | null>>;
+  /** The last known facts. If they are old, the host is not `current`. */
   readonly host: Accessor<Host | null>;
-  /** True if the cluster does not know this host. */
-  readonly isUnknown: Accessor<boolean>;
+  /** The reason why the subscription was refused. */
   readonly problem: Accessor<string | null>;
-  /** The reason why earlier rows are missing, while they are requested again. */
-  readonly delay: Accessor<string | null>;
   /** True if the range begins before the live rows. */
   isPast(range: Range): boolean;
-  /** The rows of a range that are known so far, as they change. */
-  within(range: Accessor<Range>): Accessor<Seen>;
+  /** The rows of the visible range that are known so far, as they change. */
+  within(view: TimeView): Accessor<Seen>;
+}
+
+/** The rows up to the host's last one, however long ago that was. A stream sends the oldest rows first, so the newest ones would appear late. */
+async function askLastRows(hostId: string, metrics: string): Promise<Json<'HostMetrics'> | null> {
+  // A request without a range returns the newest row.
+  const newest = await askColumns(hostId, { metrics }).catch(unlessGone);
+  const end = newest?.timestamps.at(-1);
+  if (end === undefined) return newest ?? null;
+  return askColumns(hostId, { metrics, start: `${end - LIVE_SECONDS * 1000}`, end: `${end}` });
 }
 
 /**
@@ -52,55 +65,37 @@ export function createHostSource(
   liveOnly: readonly string[] = [],
 ): HostSource {
   const live = [...metrics, ...liveOnly];
-  const selected = { metrics: live.join() };
   const rows = createHostRows(LIVE_SECONDS + 60);
   const [version, setVersion] = createSignal(0);
-  const [host, setHost] = createSignal<Host | null>(null);
-  const [isUnknown, setUnknown] = createSignal(false);
   const [problem, setProblem] = createSignal<string | null>(null);
-  const [fillDelay, setFillDelay] = createSignal<string | null>(null);
-  const [pastDelay, setPastDelay] = createSignal<string | null>(null);
+  const [gaps, setGaps] = createSignal(0);
   const changed = () => setVersion((count) => count + 1);
 
-  async function load(): Promise<void> {
-    try {
-      setHost(await request('GET /api/v1/hosts/{id}', { params: { id: hostId } }));
-      setUnknown(false);
-      setProblem(null);
-    } catch (error) {
-      if (error instanceof ApiError && error.code === 'NOT_FOUND') return void setUnknown(true);
-      if (!isTransient(error)) setProblem(messageOf(error));
-    }
-  }
-
-  let fillState: 'missing' | 'asked' | 'here' = 'missing';
-  /** Loads the earlier live rows with one request. A stream sends the oldest rows first, so the newest ones would appear late. */
-  async function fill(): Promise<void> {
-    if (fillState !== 'missing') return;
-    fillState = 'asked';
-    try {
-      let recent = await askRows(hostId, { ...selected, start: `-${LIVE_SECONDS}s` });
-      if (recent.timestamps.length === 0) recent = await lastRows();
-      fillState = 'here';
-      setFillDelay(null);
-      if (recent.timestamps.length === 0) return;
-      rows.add(recent);
+  const answer = createAnswer({
+    name: 'host',
+    input: () => hostId,
+    ask: async (id, signal) =>
+      (await request('GET /api/v1/hosts/{id}', { params: { id }, signal }).catch(unlessGone)) ?? null,
+    everyMs: RELOAD_MS,
+    doubt: (found) => (found?.current === false ? 'its shard has no leader that answers' : undefined),
+  });
+  const host = createMemo(() => {
+    const last = lastValue(answer()) ?? null;
+    return last !== null && isOutdated(answer()) ? { ...last, current: false } : last;
+  });
+  const isUnknown = createMemo(() => lastValue(answer()) === null);
+  const recent = createAnswer({
+    name: 'last rows',
+    input: () => (isUnknown() ? null : { hostId, live, gaps: gaps() }),
+    ask: () => askLastRows(hostId, live.join()),
+  });
+  createEffect(
+    on(recent, (found) => {
+      const last = lastValue(found);
+      if (last && last.timestamps.length > 0) rows.add(rowsOf(last));
       changed();
-    } catch (error) {
-      // The timer below tries again.
-      fillState = 'missing';
-      setFillDelay(messageOf(error));
-    }
-  }
-
-  /** Loads the last rows of a host that has been offline for a while. A request without a range returns the host's newest row. */
-  async function lastRows(): Promise<Rows> {
-    const newest = await askRows(hostId, selected);
-    const [end] = newest.timestamps;
-    return end === undefined
-      ? newest
-      : askRows(hostId, { ...selected, start: `${end - LIVE_SECONDS * 1000}`, end: `${end}` });
-  }
+    }),
+  );
 
   const options: SubscribeOptions = {
     hosts: [hostId],
@@ -113,104 +108,44 @@ export function createHostSource(
     data(message) {
       for (const part of message.rows) rows.add(part);
       if (message.rows.length > 0) changed();
-      if (message.events.some(({ subject }) => subject === hostId)) void load();
+      if (message.events.some(({ subject }) => subject === hostId)) void answer.refresh();
     },
-    gap() {
-      fillState = 'missing';
-      void fill();
-    },
+    gap: () => setGaps((count) => count + 1),
     error: (_code, message) => setProblem(message),
   });
-  const timer = setInterval(() => {
-    void load();
-    void fill();
-  }, RELOAD_MS);
-  void load();
-  void fill();
-  onCleanup(() => {
-    clearInterval(timer);
-    unsubscribe();
-  });
+  onCleanup(unsubscribe);
 
   function isPast([from]: Range): boolean {
     version();
-    return from < (rows.times.at(-1) ?? Number.NEGATIVE_INFINITY) - LIVE_SECONDS - 1;
+    const last = rows.times.at(-1) ?? (recent().state === 'loading' ? Number.NEGATIVE_INFINITY : serverNow() / 1000);
+    return from < last - LIVE_SECONDS - 1;
   }
 
-  function within(range: Accessor<Range>): Accessor<Seen> {
-    const [past, setPast] = createSignal<{ readonly rows: HostRows; readonly asked: PastRange } | null>(null);
-    const [extremes, setExtremes] = createSignal<Extremes>([]);
-    /**
-     * The range, widened to whole steps, so that a moving range is requested once for each step. Null if the live rows cover it, or if
-     * there are none yet.
-     */
-    const neededRange = createMemo(
-      (): PastRange | null => {
-        if (!isPast(range())) return null;
-        const [from, to] = range();
-        return pastRange([from, to], from * 1000 < serverNow() - (retention()?.samplesMs ?? Number.POSITIVE_INFINITY));
-      },
-      null,
-      { equals: isSameJson },
-    );
-    let isClosed = false;
-    onCleanup(() => {
-      isClosed = true;
+  function within(view: TimeView): Accessor<Seen> {
+    const isWanted = createMemo(() => isPast(view.range()));
+    const steps = { isWanted, leastStep: 1, before: 0 };
+    const past = useStepped(view, async (asked) => ({ rows: await askPast(hostId, metrics.join(), asked), asked }), {
+      ...steps,
+      doubt: (found) => found.rows.doubt,
     });
-    /** Shows an answer unless a newer one came first. An answer that took longer than a step may still be the newest. */
-    function latest<Answer>(ask: (wanted: PastRange) => Promise<Answer>, show: (answer: Answer) => void) {
-      let requested = 0;
-      let answered = 0;
-      const load = (range: PastRange): void => {
-        const turn = ++requested;
-        ask(range)
-          .then((answer) => {
-            if (neededRange() === null || turn < answered) return;
-            answered = turn;
-            show(answer);
-          })
-          .catch((error: Error) => {
-            if (!isTransient(error)) setProblem(error.message);
-            else setTimeout(() => !isClosed && neededRange() === range && load(range), RELOAD_MS);
-          });
-      };
-      return load;
-    }
-    const loadPast = latest(async (asked) => {
-      try {
-        const rows = await askPast(hostId, metrics.join(), asked);
-        setPastDelay(null);
-        return { rows, asked };
-      } catch (error) {
-        if (isTransient(error) && neededRange() !== null) setPastDelay(messageOf(error));
-        throw error;
-      }
-    }, setPast);
-    const loadExtremes = latest((range) => askExtremes(hostId, range), setExtremes);
-    createEffect(() => {
-      const range = neededRange();
-      if (range === null) {
-        setPast(null);
-        setPastDelay(null);
-        setExtremes([]);
-        return;
-      }
-      loadPast(range);
-      loadExtremes(range);
-    });
-    return createMemo(() => {
+    const extremes = useStepped(view, (asked) => askExtremes(hostId, asked), steps);
+    return createMemo((): Seen => {
       version();
-      const older = past();
-      const isLoaded = neededRange() === null && fillState === 'here';
+      const [from, to] = view.range();
+      if (!isWanted()) {
+        const loaded = recent().state === 'fresh' ? { start: from, step: 0 } : undefined;
+        return { table: rows.between(from, to), loaded, extremes: [], answer: recent() };
+      }
       // Until older rows have arrived, the first live row must not be shown as the newest one of a past day.
-      const isAhead = neededRange() !== null && (rows.times[0] ?? 0) > range()[1];
+      const meanwhile = (rows.times[0] ?? 0) > to ? NO_ROWS : rows;
       return {
-        table: (older?.rows ?? (isAhead ? NO_ROWS : rows)).between(...range()),
-        loaded: older?.asked ?? (isLoaded ? { start: range()[0], step: 0 } : undefined),
-        extremes: extremes(),
+        table: (past.value()?.rows ?? meanwhile).between(from, to),
+        loaded: past.value()?.asked,
+        extremes: extremes.value() ?? [],
+        answer: past.answer(),
       };
     });
   }
 
-  return { rows, version, host, isUnknown, problem, delay: () => pastDelay() ?? fillDelay(), isPast, within };
+  return { rows, version, answer, host, problem, isPast, within };
 }

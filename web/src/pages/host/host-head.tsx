@@ -1,6 +1,7 @@
 // The top of a host's page, which all tabs share: name, state, silences, facts and alerts.
 import { Index, Show } from 'solid-js';
 import { labelsOfHost } from '../../../../src/core/data/model/labels.ts';
+import { AnswerNote } from '../../answers/answered.tsx';
 import { HostChanges } from '../../explain/alert-changes.tsx';
 import { go, hostPath, link } from '../../frame/address.ts';
 import { DeleteHost } from '../../parts/delete-host.tsx';
@@ -37,7 +38,12 @@ export function HostHead(props: { host: ShownHost }) {
         <Show when={source.host()}>
           {(host) => (
             <>
-              <span class="pill" data-tone={toneOf(stateOf(host()))} data-state={stateOf(host())}>
+              <span
+                class="pill"
+                data-tone={toneOf(stateOf(host()))}
+                data-state={stateOf(host())}
+                data-answer={source.answer().state}
+              >
                 <StateMark state={stateOf(host())} />
                 {stateText(host(), (newestRow() ?? 0) * 1000) || 'online'}
               </span>
@@ -64,8 +70,9 @@ export function HostHead(props: { host: ShownHost }) {
           )}
         </Show>
       </div>
-      <Show when={source.host()}>{(host) => <Facts host={host()} table={props.host.table()} />}</Show>
+      <Show when={source.host()}>{(host) => <Facts host={host()} table={props.host.values()} />}</Show>
       <Show when={broker === '' && source.host()}>{(host) => <Presence host={host()} onChoose={view.zoom} />}</Show>
+      <AnswerNote answer={source.answer()} what="this host" />
       <PlannedChanges hostId={id} />
       <AlertsHere path={hostPath(id)} />
       <HostChanges hostId={id} />

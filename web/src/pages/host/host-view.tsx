@@ -2,6 +2,7 @@
 import { type Component, createEffect, createMemo, createSignal, For, lazy, on, onCleanup, Show } from 'solid-js';
 import { Dynamic } from 'solid-js/web';
 import { PageHosts } from '../../annotations/chart-hosts.ts';
+import { freshValue } from '../../answers/answer.ts';
 import { TimeControls } from '../../charts/time-controls.tsx';
 import { WhatChanged } from '../../explain/what-changed.tsx';
 import { link } from '../../frame/address.ts';
@@ -83,7 +84,7 @@ export function HostView(props: { id: string }) {
       </Show>
       <HostHead host={host} />
       <Show
-        when={!host.source.isUnknown()}
+        when={freshValue(host.source.answer()) !== null}
         fallback={
           <section class="card empty">
             <h2>There is no host {props.id}</h2>
@@ -95,9 +96,9 @@ export function HostView(props: { id: string }) {
       >
         <TabBar host={host} tab={tab()} />
         <RangeNotes host={host} hasBands={tab() === 'charts'} />
-        <div class="host-tab" data-tab={tab()}>
+        <div class="host-tab" data-tab={tab()} data-answer={host.source.answer().state}>
           <Dynamic component={VIEWS[tab()]} host={host} />
-          <Show when={host.metrics() !== null && !hasContent(host, tab()) && tab() !== 'logs'}>
+          <Show when={host.isKnown() && !hasContent(host, tab()) && tab() !== 'logs'}>
             <p class="muted">This host reports no {tab()} in this time range.</p>
           </Show>
         </div>

@@ -42,7 +42,11 @@ export function UnitsTab({ host }: { host: ShownHost }) {
         head="Unit"
         columns={UNIT_COLUMNS}
         things={units()}
-        nothing={host.has('systemd.unit.failed') ? 'No unit has failed.' : undefined}
+        nothing={
+          host.isKnown() && host.states.answer().state === 'fresh' && host.has('systemd.unit.failed')
+            ? 'No unit has failed.'
+            : undefined
+        }
       />
       <Details host={host} group="units" />
     </>

@@ -2,12 +2,13 @@
 import { createMemo, createSignal } from 'solid-js';
 import type { TimeView } from '../../charts/time-view.ts';
 import { isDerived } from '../../store/agent-series.ts';
+import { NO_TABLE } from '../../store/host-rows.ts';
 import { marksOfMetric } from './alert-marks.ts';
 import { type MetricFacts, metricScale } from './metric-lines.ts';
 import { askFacts, type PastRange } from './past.ts';
 import { FactList, FlagBands } from './state-figure.tsx';
 import { FACTS, fits, stateKindOf, TIMES } from './state-metrics.ts';
-import { askLines, type Drawn, NO_TABLE, SteppedChart, type SteppedLines } from './stepped-chart.tsx';
+import { askLines, type Drawn, SteppedChart, type SteppedLines } from './stepped-chart.tsx';
 
 export function MetricChart(props: {
   hostId: string;

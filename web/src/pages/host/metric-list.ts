@@ -1,14 +1,17 @@
 // The metrics that a host has in the visible range.
-import { type Accessor, createEffect, createMemo, createSignal, onCleanup } from 'solid-js';
+import { type Accessor, createMemo, on } from 'solid-js';
+import type { Answer } from '../../answers/answer.ts';
+import { createAnswer } from '../../answers/read.ts';
 import type { TimeView } from '../../charts/time-view.ts';
 import { isForeign } from '../../store/agent-series.ts';
+import { LONG_PATIENCE_MS } from '../../store/moment.ts';
 import { OTHER, PROGRAM_METRICS, PROGRAM_NAME } from '../../store/programs.ts';
 import { serverNow } from '../../stream/connection.ts';
 import { DETAIL_CHARTS, type DetailChart, metricIn } from './detail-charts.ts';
 import { CHARTED } from './host-charts.ts';
 import { askLast, askMetricNames } from './past.ts';
 
-/** The delay before the second request. It doubles with each further one, because a new host gets its metrics one by one. */
+/** The pause after the first request. It grows with the time since, because a new host gets its metrics one by one. */
 const FIRST_RELOAD_MS = 2_000;
 const RELOAD_MS = 60_000;
 /** Metrics are listed if they have a sample in the visible range, which is first widened to a multiple of this many seconds. */
@@ -82,9 +85,12 @@ async function askMetrics(hostId: string, end: number | null, within: number): P
   };
 }
 
-/** Null until the metrics are known. @param sources a text that changes when new metrics are about to arrive. */
-export function useMetricList(hostId: string, view: TimeView, sources: Accessor<string>): Accessor<HostMetrics | null> {
-  const [found, setFound] = createSignal<HostMetrics | null>(null);
+/** @param sources a text that changes when new metrics are about to arrive. */
+export function useMetricList(
+  hostId: string,
+  view: TimeView,
+  sources: Accessor<string>,
+): Accessor<Answer<HostMetrics>> {
   const fixedEnd = createMemo(() =>
     view.isLive() ? null : Math.ceil(view.range()[1] / ROUND_TO_SECONDS) * ROUND_TO_SECONDS,
   );
@@ -92,26 +98,17 @@ export function useMetricList(hostId: string, view: TimeView, sources: Accessor<
     const [from, to] = view.range();
     return Math.ceil((to - from) / ROUND_TO_SECONDS + (view.isLive() ? 0 : 1)) * ROUND_TO_SECONDS;
   });
-  createEffect((before: string | undefined) => {
-    const isAwaiting = sources() !== (before ?? sources());
-    const end = fixedEnd();
-    const within = length();
-    let isOutdated = false;
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    async function load(delayMs: number): Promise<void> {
-      // After a failure, the page shows the metrics that are known.
-      const metrics = await askMetrics(hostId, end, within).catch(() => null);
-      if (isOutdated) return;
-      if (metrics !== null) setFound(metrics);
-      const isSettled = metrics !== null && (end !== null || (within > ROUND_TO_SECONDS && !isAwaiting));
-      timer = setTimeout(() => void load(Math.min(2 * delayMs, RELOAD_MS)), isSettled ? RELOAD_MS : delayMs);
-    }
-    void load(FIRST_RELOAD_MS);
-    onCleanup(() => {
-      isOutdated = true;
-      clearTimeout(timer);
-    });
-    return sources();
+  const changed = createMemo(on(sources, (_, before) => ({ atMs: Date.now(), isFirst: before === undefined })));
+  function pauseMs(): number {
+    const isSettled = fixedEnd() !== null || (length() > ROUND_TO_SECONDS && changed().isFirst);
+    return isSettled ? RELOAD_MS : Math.min(RELOAD_MS, FIRST_RELOAD_MS + Date.now() - changed().atMs);
+  }
+  return createAnswer({
+    name: 'metrics of a host',
+    input: () => ({ hostId, end: fixedEnd(), within: length(), sources: sources() }),
+    ask: ({ end, within }) => askMetrics(hostId, end, within),
+    everyMs: pauseMs,
+    patienceMs: LONG_PATIENCE_MS,
+    keepsPrevious: true,
   });
-  return found;
 }

@@ -2,11 +2,11 @@
 //
 //   table     the averages of the steps, and for counters their rates
 //   extremes  the lowest and highest values within the steps, so that a short peak stays visible
-import { type Call, request } from '../../parts/api.ts';
+import { type Call, type Json, request } from '../../parts/api.ts';
 import { TRAFFIC } from '../../store/agent-series.ts';
-import { createHostRows, type HostRows, type Table } from '../../store/host-rows.ts';
+import { createHostRows, type HostRows, rowsOf, type Table } from '../../store/host-rows.ts';
 import type { MetricFacts } from './metric-lines.ts';
-import type { Rows, Series } from '../../stream/rows.ts';
+import type { Series } from '../../stream/rows.ts';
 
 const STEPS = 600;
 /** The maximum number of short steps for counters, whose peaks show only in shorter steps. The brokers refuse more than 11,000. */
@@ -28,6 +28,9 @@ export interface PastRange {
   readonly step: number;
 }
 
+/** @property doubt why the brokers could not read all rows. */
+export type PastRows = HostRows & { readonly doubt: string | undefined };
+
 type Query = NonNullable<Call<'GET /api/v1/hosts/{id}/metrics'>['query']>;
 
 /** Widens a range to whole steps of at least `least` seconds. `isByMinutes` is true if only one-minute rollups remain of that time. */
@@ -42,7 +45,7 @@ function stepFor(seconds: number, isByMinutes: boolean): number {
 }
 
 /** @param metrics the selectors of the series; '' selects all. */
-export async function askPast(hostId: string, metrics: string, { start, end, step }: PastRange): Promise<HostRows> {
+export async function askPast(hostId: string, metrics: string, { start, end, step }: PastRange): Promise<PastRows> {
   const query = { step: `${step}s`, ...between(start, end) };
   const [averages, rates] = await Promise.all([
     askColumns(hostId, { ...query, fn: 'avg', metrics }),
@@ -63,6 +66,13 @@ export interface LastValue extends Pick<Series, 'metric' | 'labels'> {
   readonly value: number;
 }
 
+/** @throws Error if the answer is empty and incomplete, which must not pass for "there is none". */
+export async function askSeries(query: NonNullable<Call<'GET /api/v1/aggregate'>['query']>) {
+  const { series, incompleteReason } = await request('GET /api/v1/aggregate', { query });
+  if (series.length === 0 && incompleteReason !== undefined) throw new Error(incompleteReason);
+  return series;
+}
+
 /** The last value of each series in the range. */
 export async function askLast(
   hostId: string,
@@ -70,7 +80,7 @@ export async function askLast(
   { start, end }: Omit<PastRange, 'step'>,
 ): Promise<LastValue[]> {
   const query = { metric, hosts: hostId, by: 'series', fn: 'last', ...between(start, end) };
-  const { series } = await request('GET /api/v1/aggregate', { query });
+  const series = await askSeries(query);
   return series.map(({ group: { metric = '', ...labels }, values }) => ({
     metric,
     labels,
@@ -85,7 +95,7 @@ export async function askLast(
 export async function askMetricNames(hostId: string, end: number | null, within: number): Promise<string[]> {
   const range = end === null ? { start: `-${within}s` } : between(end - within, end);
   const query = { metric: '*', hosts: hostId, by: 'metric', fn: 'count', ...range };
-  const { series } = await request('GET /api/v1/aggregate', { query });
+  const series = await askSeries(query);
   return series.flatMap(({ group }) => group['metric'] ?? []);
 }
 
@@ -110,39 +120,18 @@ export async function askExtremes(hostId: string, { start, end, step }: PastRang
   ];
 }
 
-async function ask(hostId: string, query: Query, start: number, end: number): Promise<HostRows> {
+async function ask(hostId: string, query: Query, start: number, end: number): Promise<PastRows> {
   return tableOf(await askColumns(hostId, { ...query, ...between(start, end) }));
 }
 
-function tableOf(...answers: readonly Answer[]): HostRows {
+function tableOf(...answers: readonly Json<'HostMetrics'>[]): PastRows {
   const rows = createHostRows(Number.POSITIVE_INFINITY);
   for (const answer of answers) if (answer.timestamps.length > 0) rows.add(rowsOf(answer, true));
-  return rows;
+  return Object.assign(rows, { doubt: answers.find(({ complete }) => !complete)?.incompleteReason });
 }
 
 /** Converts seconds to a range that leaves out its end. */
 const between = (start: number, end: number) => ({ start: `${start * 1000}`, end: `${end * 1000 - 1}` });
 
-const askColumns = (id: string, query: Query) => request('GET /api/v1/hosts/{id}/metrics', { params: { id }, query });
-
-type Answer = Awaited<ReturnType<typeof askColumns>>;
-
-export async function askRows(hostId: string, query: Query): Promise<Rows> {
-  return rowsOf(await askColumns(hostId, query), query.fn !== undefined);
-}
-
-/** A series that the brokers have reduced is no counter: the differences between its steps are not its growth. */
-function rowsOf({ hostId, timestamps, columns }: Answer, isReduced: boolean): Rows {
-  return {
-    hostId,
-    timestamps,
-    series: columns.map(({ metric, labels, unit, kind }) => ({
-      metric,
-      labels,
-      unit,
-      isReduced,
-      isCounter: !isReduced && kind === 'counter',
-    })),
-    value: (s, r) => columns[s]?.values[r] ?? Number.NaN,
-  };
-}
+export const askColumns = (id: string, query: Query) =>
+  request('GET /api/v1/hosts/{id}/metrics', { params: { id }, query });

@@ -1,13 +1,15 @@
 // A strip for the last day: the gaps without rows, and the share of the day with rows. A click on a gap shows that time in the charts.
-import { createMemo, createSignal, Index, onCleanup, onMount, Show } from 'solid-js';
+import { createMemo, Index, Show } from 'solid-js';
 import { uptimeText } from '../../../../src/core/base/text/rounding.ts';
+import { lastValue } from '../../answers/answer.ts';
+import { createRouteAnswer } from '../../answers/read.ts';
 import type { Range } from '../../charts/time-view.ts';
 import { dayAndTime } from '../../parts/format.ts';
 import { browserNow } from '../../parts/now.ts';
 import { gapsIn } from '../../store/gaps.ts';
 import type { Host } from '../../store/host.ts';
+import { LONG_PATIENCE_MS } from '../../store/moment.ts';
 import { serverNow } from '../../stream/connection.ts';
-import { askRows } from './past.ts';
 
 const DAY = 86_400;
 const STEP = 60;
@@ -16,21 +18,20 @@ const MIN_SECONDS = 3600;
 const ASK_EVERY_MS = 5 * 60_000;
 
 export function Presence(props: { host: Host; onChoose: (range: Range) => void }) {
+  const uptime = createRouteAnswer('GET /api/v1/hosts/{id}/metrics', {
+    call: () => ({
+      params: { id: props.host.hostId },
+      query: { metrics: 'system.uptime', fn: 'last', step: `${STEP}s`, start: `-${DAY}s` },
+    }),
+    everyMs: ASK_EVERY_MS,
+    patienceMs: LONG_PATIENCE_MS,
+  });
   /** The minutes in which the host reported its uptime, in seconds since 1970. */
-  const [minutes, setMinutes] = createSignal<readonly number[] | null>(null);
+  const minutes = createMemo(() => lastValue(uptime())?.timestamps.map((time) => time / 1000) ?? null);
   const now = createMemo(() => {
     browserNow();
     return Math.floor(serverNow() / 1000 / STEP) * STEP;
   });
-  const load = () =>
-    void askRows(props.host.hostId, { metrics: 'system.uptime', fn: 'last', step: `${STEP}s`, start: `-${DAY}s` }).then(
-      ({ timestamps }) => setMinutes(timestamps.map((time) => time / 1000)),
-      // The next request may work. Meanwhile, the strip stays as it is.
-      () => {},
-    );
-  const timer = setInterval(load, ASK_EVERY_MS);
-  onMount(load);
-  onCleanup(() => clearInterval(timer));
 
   const shown = createMemo(() => {
     const times = minutes();
@@ -52,7 +53,7 @@ export function Presence(props: { host: Host; onChoose: (range: Range) => void }
       {(day) => {
         const part = (seconds: number) => `${(100 * seconds) / (day().to - day().from)}%`;
         return (
-          <div class="presence muted small">
+          <div class="presence muted small" data-answer={props.host.current ? uptime().state : 'old'}>
             {Math.round((day().to - day().from) / 3600)} h
             <div class="strip">
               {/* A gap keeps its button, and the focus, when the others change. */}

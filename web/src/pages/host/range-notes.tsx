@@ -1,5 +1,6 @@
 // Notes about the data of the visible range.
 import { Show } from 'solid-js';
+import { noteOf } from '../../answers/answered.tsx';
 import { bytes, wholeDuration } from '../../parts/format.ts';
 import { type Retention, retention } from '../../store/cluster.ts';
 import type { ShownHost } from './shown-host.ts';
@@ -21,19 +22,18 @@ const NOT_MEASURED: Readonly<Record<string, string>> = {
 };
 
 export function RangeNotes(props: { host: ShownHost; hasBands: boolean }) {
-  const { source, states, seen, metrics, view } = props.host;
+  const { source, states, seen, metricList, metrics, view } = props.host;
   const isLong = () => view.range()[1] - view.range()[0] > BANDS_SECONDS;
+  const note = () =>
+    noteOf(seen().answer, 'the rows') ||
+    noteOf(metricList(), 'the list of metrics') ||
+    noteOf(states.answer(), 'the lists and their marks');
   return (
     <>
       <Show when={NOT_MEASURED[source.host()?.labels['os.type'] ?? '']}>
         {(text) => <p class="muted small kept">{text()} Of the volumes, it sees only the one with its data.</p>}
       </Show>
-      <Show when={source.delay()}>
-        {(reason) => <p class="muted small kept">Earlier rows are missing: {reason()}. Trying again …</p>}
-      </Show>
-      <Show when={states.problem()}>
-        {(reason) => <p class="muted small kept">The lists and their marks may be out of date: {reason()}</p>}
-      </Show>
+      <Show when={note()}>{(text) => <p class="muted small kept">{text()}</p>}</Show>
       <Show when={props.hasBands && (seen().extremes.length > 0 || (metrics()?.others.size && isLong()))}>
         <p class="muted small kept">
           Lines are averages. The pale bands reach from the lowest to the highest value. {keptText(retention())}

@@ -1,9 +1,12 @@
 // What the parts of a host's page share: the host's data, the time range, and the dialog behind the bells.
 import { createMemo, createSignal } from 'solid-js';
+import { lastValue } from '../../answers/answer.ts';
 import { createPageView } from '../../charts/time-controls.tsx';
 import type { PanelSpec } from '../../panels/panel-spec.ts';
 import { withoutSteps } from '../../panels/write-query.ts';
 import type { RuleDraft } from '../../parts/rule-dialog.tsx';
+import { rowAt, usualStep } from '../../store/gaps.ts';
+import { NO_TABLE } from '../../store/host-rows.ts';
 import { brokerOf } from '../../store/host.ts';
 import { newestMoment } from '../../store/newest-moment.ts';
 import { PROGRAM_METRICS } from '../../store/programs.ts';
@@ -35,9 +38,17 @@ export function createShownHost(id: string) {
   const view = createPageView(createMemo(() => newestMoment(source.host(), newestRow())));
   const found = () => source.host()?.services ?? [];
   const serviceStates = createMemo(() => String(found().map(({ state }) => state)));
-  const metrics = useMetricList(id, view, serviceStates);
-  const seen = source.within(view.range);
+  const metricList = useMetricList(id, view, serviceStates);
+  const metrics = createMemo(() => lastValue(metricList()) ?? null);
+  const seen = source.within(view);
   const table = () => seen().table;
+  /** The table has a row on each side of the range, however far away. In an outage, those say nothing about the range. */
+  const values = createMemo(() => {
+    const [from, to] = view.range();
+    const { times } = table();
+    const hasRow = times.some((time) => time >= from && time <= to);
+    return hasRow || rowAt(times, to, usualStep(times, seen().loaded?.step)) >= 0 ? table() : NO_TABLE;
+  });
   const write = createMemo(() =>
     queryWriter({
       hostId: id,
@@ -54,14 +65,18 @@ export function createShownHost(id: string) {
     view,
     newestRow,
     found,
+    metricList,
     metrics,
     seen,
     table,
+    values,
     write,
     draft,
     setDraft,
-    containers: createMemo(() => containersIn(table())),
+    containers: createMemo(() => containersIn(values())),
     states: useStates(id, view, metrics),
+    /** True if the page knows enough to say that the host has none of something. */
+    isKnown: (): boolean => [source.answer(), metricList(), seen().answer].every(({ state }) => state === 'fresh'),
     /** True if the host reports this metric as an agent does. */
     has: (metric: string): boolean => metrics()?.own.has(metric) === true,
     /** Only agents report labels of their host. */

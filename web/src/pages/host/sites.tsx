@@ -1,13 +1,16 @@
 // The requests, errors and time of each site in one minute, for the page of a host and for the first page.
 import './sites.css';
 import { Index, Show } from 'solid-js';
+import { type Answer, lastValue } from '../../answers/answer.ts';
+import { noteOf } from '../../answers/answered.tsx';
+import { createAnswer } from '../../answers/read.ts';
 import type { TimeView } from '../../charts/time-view.ts';
 import { hostPath, link } from '../../frame/address.ts';
-import { type Json, messageOf, request } from '../../parts/api.ts';
+import { type Json, request } from '../../parts/api.ts';
 import { percent, shortDuration, shortNumber } from '../../parts/format.ts';
-import { createPolled } from '../../parts/polled.ts';
 import { activeAlerts } from '../../store/alerts.ts';
 import { hostName } from '../../store/host.ts';
+import { askSeries } from './past.ts';
 import { useStepped } from './stepped.ts';
 
 interface Site {
@@ -19,11 +22,8 @@ interface Site {
 }
 
 const ON_FIRST_PAGE = 7;
-const ASKED = [
-  ['rate', 'site.requests,site.errors'],
-  ['avg', 'site.duration,site.sampled'],
-  ['last', 'site.problem'],
-] as const;
+/** Most fleets have no sites, and the first page should not keep asking for them. */
+const EVERY_MS = { some: 10_000, none: 60_000 };
 
 /** Returns a test for the series of a problem that a person has accepted, and that has no new alert. */
 async function askIsAccepted(): Promise<(group: Readonly<Record<string, string>>) => boolean> {
@@ -37,12 +37,11 @@ async function askIsAccepted(): Promise<(group: Readonly<Record<string, string>>
 
 /** Those with a problem come first, and then the busiest. */
 async function askSites(where: { start: string; end?: string; hosts?: string }): Promise<Site[]> {
-  const answers = await Promise.all(
-    ASKED.map(([fn, metric]) =>
-      request('GET /api/v1/aggregate', { query: { metric, fn, by: 'host,series', ...where } }),
-    ),
-  );
-  const all = answers.flatMap(({ series }) => series);
+  const ask = (fn: string, metric: string) => askSeries({ metric, fn, by: 'host,series', ...where });
+  const rates = await ask('rate', 'site.requests,site.errors');
+  if (rates.length === 0) return [];
+  const others = await Promise.all([ask('avg', 'site.duration,site.sampled'), ask('last', 'site.problem')]);
+  const all = [...rates, ...others.flat()];
   const isAccepted = all.some(({ group }) => 'site.problem' in group) ? await askIsAccepted() : null;
   const sites = new Map<string, Site>();
   for (const { group, values } of all) {
@@ -100,17 +99,15 @@ function Row(props: { site: Site; showsHost: boolean }) {
   );
 }
 
-function Table(props: { sites: readonly Site[]; problem: string; most?: number }) {
-  const part = () =>
-    props.sites.length > (props.most ?? Number.NaN) ? `, ${props.most} of ${props.sites.length} sites` : '';
+function Table(props: { answer: Answer<readonly Site[]>; most?: number }) {
+  const sites = () => lastValue(props.answer) ?? [];
+  const part = () => (sites().length > (props.most ?? Number.NaN) ? `, ${props.most} of ${sites().length} sites` : '');
   return (
-    <Show when={props.sites.length > 0}>
-      <section class="card site-requests">
+    <Show when={sites().length > 0}>
+      <section class="card site-requests" data-answer={props.answer.state}>
         <h2>
           Requests{' '}
-          <span class="muted small">
-            {props.problem ? `last known: ${props.problem}` : `in the last minute${part()}`}
-          </span>
+          <span class="muted small">{noteOf(props.answer, 'the requests') || `in the last minute${part()}`}</span>
         </h2>
         <table>
           <thead>
@@ -124,7 +121,7 @@ function Table(props: { sites: readonly Site[]; problem: string; most?: number }
             </tr>
           </thead>
           <tbody>
-            <Index each={props.sites.slice(0, props.most)}>
+            <Index each={sites().slice(0, props.most)}>
               {(site) => <Row site={site()} showsHost={props.most !== undefined} />}
             </Index>
           </tbody>
@@ -137,18 +134,15 @@ function Table(props: { sites: readonly Site[]; problem: string; most?: number }
 export function HostSites(props: { hostId: string; view: TimeView }) {
   const ask = (end = Math.ceil(1_000 * props.view.range()[1])) =>
     askSites({ hosts: props.hostId, start: `${end - 60_000}`, end: `${end}` });
-  const { answer, problem } = useStepped(
-    props.view,
-    () => true,
-    () => ask(),
-  );
-  return <Table sites={answer() ?? []} problem={problem()} />;
+  const { answer } = useStepped(props.view, () => ask());
+  return <Table answer={answer()} />;
 }
 
 export function AllSites() {
-  const { answer, error } = createPolled(
-    () => askSites({ start: '-60s' }),
-    () => 10_000,
-  );
-  return <Table sites={answer() ?? []} problem={error() === null ? '' : messageOf(error())} most={ON_FIRST_PAGE} />;
+  const sites = createAnswer({
+    name: 'sites',
+    ask: () => askSites({ start: '-60s' }),
+    everyMs: (last) => (last?.length ? EVERY_MS.some : EVERY_MS.none),
+  });
+  return <Table answer={sites()} most={ON_FIRST_PAGE} />;
 }

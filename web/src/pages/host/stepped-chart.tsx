@@ -1,5 +1,6 @@
 // A chart with a line for each series of some metrics. It requests its data only while it is on the screen.
 import { type Component, createMemo, createSignal, onMount, Show } from 'solid-js';
+import { noteOf } from '../../answers/answered.tsx';
 import { LineChart } from '../../charts/line-chart.tsx';
 import type { AlertMark } from '../../charts/line-marks.ts';
 import { watchVisible } from '../../charts/on-screen.ts';
@@ -7,7 +8,7 @@ import type { TimeView } from '../../charts/time-view.ts';
 import type { ValueScale } from '../../charts/value-scale.ts';
 import type { PanelSpec } from '../../panels/panel-spec.ts';
 import type { Measure } from '../../panels/promql-names.ts';
-import type { Column, Table } from '../../store/host-rows.ts';
+import { type Column, NO_TABLE, type Table } from '../../store/host-rows.ts';
 import { queryWriter, type WriteQuery } from './host-queries.ts';
 import { metricLines, type NameOf } from './metric-lines.ts';
 import { askMetric, type PastRange, type StepFunction } from './past.ts';
@@ -18,6 +19,7 @@ export interface SteppedLines {
   /** The lowest and the highest values within the steps. */
   readonly extremes: readonly [low: Table, high: Table] | null;
   readonly asked: PastRange;
+  readonly doubt?: string | undefined;
 }
 
 /** The values of a chart, for a figure that is no line chart. */
@@ -33,8 +35,6 @@ export interface Drawn {
   readonly onAlert: () => void;
 }
 
-export const NO_TABLE: Table = { times: [], columns: new Map() };
-
 /** Averages also have a band, unless the steps are short. */
 export async function askLines(
   hostId: string,
@@ -45,7 +45,7 @@ export async function askLines(
   const ask = (name: StepFunction) => askMetric(hostId, metrics, name, asked);
   const hasBand = fn === 'avg' && asked.step > 2 * STEP;
   const [table, extremes] = await Promise.all([ask(fn), hasBand ? Promise.all([ask('min'), ask('max')]) : null]);
-  return { table, extremes, asked };
+  return { table, extremes, asked, doubt: table.doubt };
 }
 
 interface SteppedProps {
@@ -83,7 +83,13 @@ export function SteppedChart(props: SteppedProps) {
       setVisible(visible);
     }),
   );
-  const { answer, problem } = useStepped(props.view, isVisible, (range) => props.ask(range), props.leastStep);
+  const stepped = useStepped(props.view, (range) => props.ask(range), {
+    isWanted: isVisible,
+    leastStep: props.leastStep,
+    doubt: ({ doubt }) => doubt,
+  });
+  const answer = stepped.value;
+  const note = () => noteOf(stepped.answer(), 'this chart');
   const columns = createMemo(() => props.columns([...(answer()?.table.columns.values() ?? [])]));
   const shown = createMemo(() => {
     const { table = NO_TABLE, extremes = null } = answer() ?? {};
@@ -119,10 +125,17 @@ export function SteppedChart(props: SteppedProps) {
       alerts={props.alerts}
       onAlert={() => props.onAlert(explore())}
       explore={explore()}
+      notes={note() && <p class="muted small">{note()}</p>}
     />
   );
   return (
-    <div class="metric" classList={{ flat: props.figure !== undefined }} ref={place} data-metric={props.metric}>
+    <div
+      class="metric"
+      classList={{ flat: props.figure !== undefined }}
+      ref={place}
+      data-metric={props.metric}
+      data-answer={stepped.answer().state}
+    >
       <Show
         when={isVisible() && shown().lines.length > 0}
         fallback={
@@ -131,7 +144,7 @@ export function SteppedChart(props: SteppedProps) {
               <h2>{props.title}</h2>
             </figcaption>
             <div class="plot-place muted small">
-              {problem() || (isVisible() && answer() !== null ? 'No values in this time.' : '')}
+              {note() || (isVisible() && stepped.answer().state === 'fresh' ? 'No values in this time.' : '')}
             </div>
           </figure>
         }

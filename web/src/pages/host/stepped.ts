@@ -1,63 +1,56 @@
 // Loads values that the brokers have reduced to steps. Unlike live rows, they cost nothing while nobody looks at them.
-import { type Accessor, createEffect, createMemo, createSignal, on, onCleanup } from 'solid-js';
-import { isSameJson } from '../../../../src/core/base/collections.ts';
+import { type Accessor, createMemo, createUniqueId } from 'solid-js';
+import { type Answer, lastValue } from '../../answers/answer.ts';
+import { createAnswer, type ReadOptions } from '../../answers/read.ts';
 import type { TimeView } from '../../charts/time-view.ts';
-import { isTransient, messageOf } from '../../parts/api.ts';
-import { retention } from '../../store/cluster.ts';
+import { isByMinutes, LONG_PATIENCE_MS } from '../../store/moment.ts';
 import { serverNow } from '../../stream/connection.ts';
 import { type PastRange, pastRange } from './past.ts';
 
-/** The shortest step, in seconds. A live view requests new values once per step. */
+/** The shortest step, in seconds. */
 export const STEP = 5;
 /** Also request this many seconds before the range, so that lines start at the left edge. */
 const BEFORE = 60;
+/** A live view asks a little more often than once a step, so that the time of the request does not look like a gap. */
+const PAUSE_SHARE = 0.8;
+/** A range that ended longer ago than this, in seconds, gets new rows only from a host that was cut off. */
+const SETTLED = 60;
+const SETTLED_PAUSE_MS = 10 * 60_000;
 
-export interface Stepped<Answer> {
-  /** Null until the first one has arrived. */
-  readonly answer: Accessor<Answer | null>;
-  readonly problem: Accessor<string>;
+export interface Stepped<Value> {
+  readonly answer: Accessor<Answer<Value>>;
+  /** The last value, even if it is old. */
+  readonly value: Accessor<Value | undefined>;
 }
 
-export function useStepped<Answer>(
-  view: Pick<TimeView, 'range'>,
-  isWanted: Accessor<boolean>,
-  ask: (range: PastRange) => Promise<Answer>,
-  leastStep = STEP,
-): Stepped<Answer> {
-  const [answer, setAnswer] = createSignal<Answer | null>(null);
-  const [problem, setProblem] = createSignal('');
-  const neededRange = createMemo(
-    (): PastRange | null => {
-      if (!isWanted()) return null;
-      const [from, to] = view.range();
-      const isOld = from * 1000 < serverNow() - (retention()?.samplesMs ?? Number.POSITIVE_INFINITY);
-      return pastRange([from - BEFORE, to], isOld, leastStep);
-    },
-    null,
-    { equals: isSameJson },
-  );
-  let isLoading = false;
-  let isClosed = false;
-  let retry: ReturnType<typeof setTimeout> | undefined;
-  onCleanup(() => (isClosed = true));
-  /** Sends one request at a time until the current range is loaded. Ranges that came and went during a request are skipped. */
-  async function load(): Promise<void> {
-    isLoading = true;
-    for (let asked: PastRange | null = null; neededRange() !== asked; ) {
-      asked = neededRange();
-      if (asked === null) break;
-      clearTimeout(retry);
-      try {
-        const found = await ask(asked);
-        setAnswer(() => found);
-        setProblem('');
-      } catch (error) {
-        setProblem(messageOf(error));
-        if (isTransient(error)) retry = setTimeout(() => !isLoading && !isClosed && void load(), STEP * 1000);
-      }
-    }
-    isLoading = false;
+interface SteppedOptions<Value> extends Pick<ReadOptions<Value>, 'doubt' | 'patienceMs'> {
+  readonly isWanted?: Accessor<boolean>;
+  readonly leastStep?: number | undefined;
+  /** The seconds that are requested before the range. */
+  readonly before?: number;
+}
+
+export function useStepped<Value>(
+  view: Pick<TimeView, 'range' | 'isLive'>,
+  ask: (range: PastRange, signal: AbortSignal) => Promise<Value>,
+  { isWanted = () => true, leastStep = STEP, before = BEFORE, ...options }: SteppedOptions<Value> = {},
+): Stepped<Value> {
+  function neededRange(): PastRange {
+    const [from, to] = view.range();
+    return pastRange([from - before, to], isByMinutes(from), leastStep);
   }
-  createEffect(on(neededRange, (range) => range !== null && !isLoading && void load()));
-  return { answer, problem };
+  const length = createMemo(() => Math.round(view.range()[1] - view.range()[0]));
+  const isSettled = () => !view.isLive() && view.range()[1] < serverNow() / 1000 - SETTLED;
+  const answer = createAnswer({
+    // Each caller has its own `ask`.
+    name: `steps ${createUniqueId()}`,
+    // A live range moves all the time, but stays the same question.
+    input: () => (isWanted() ? (view.isLive() ? length() : neededRange()) : null),
+    ask: (_, signal) => ask(neededRange(), signal),
+    everyMs: () => (isSettled() ? SETTLED_PAUSE_MS : PAUSE_SHARE * 1000 * neededRange().step),
+    patienceMs: LONG_PATIENCE_MS,
+    keepsPrevious: true,
+    ...options,
+  });
+  return { answer, value: createMemo(() => lastValue(answer())) };
 }

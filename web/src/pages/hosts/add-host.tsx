@@ -1,7 +1,10 @@
 // The dialog "Add a host": choices for an agent, and the commands that install it.
-import { createMemo, createResource, createSignal, For, onMount, Show } from 'solid-js';
+import { createMemo, createSignal, For, onMount, Show } from 'solid-js';
 import { Portal } from 'solid-js/web';
 import { type HostAgent, rightsOfHost } from '../../../../src/core/features/sign-on/host-token.ts';
+import { Answered } from '../../answers/answered.tsx';
+import { createChange } from '../../answers/change.ts';
+import { createRouteAnswer } from '../../answers/read.ts';
 import { dashboardUrl } from '../../frame/address.ts';
 import { messageOf, request } from '../../parts/api.ts';
 import { CopyCommand } from '../../parts/copy-command.tsx';
@@ -24,21 +27,15 @@ function Commands(props: { install: Install; agent: HostAgent; flags: readonly s
   /** By their rights, so that the commands never have a token for another name or other labels. */
   const [tokens, setTokens] = createSignal<ReadonlyMap<string, string>>(new Map());
   const token = () => tokens().get(JSON.stringify(rightsOfHost(props.agent))) ?? '';
-  const [problem, setProblem] = createSignal('');
   let place!: HTMLDivElement;
 
-  async function createToken(agent: HostAgent): Promise<void> {
-    try {
-      const rights = rightsOfHost(agent);
-      const body = { role: 'agent', name: tokenNameOf(agent.name), ...rights } as const;
-      const created = await request('POST /api/v1/tokens', { body });
-      setTokens(new Map(tokens()).set(JSON.stringify(rights), created.token));
-      setProblem('');
-      place.querySelector<HTMLElement>('.command button')?.focus();
-    } catch (error) {
-      setProblem(messageOf(error));
-    }
-  }
+  const creation = createChange(async (agent: HostAgent) => {
+    const rights = rightsOfHost(agent);
+    const body = { role: 'agent', name: tokenNameOf(agent.name), ...rights } as const;
+    const created = await request('POST /api/v1/tokens', { body });
+    setTokens(new Map(tokens()).set(JSON.stringify(rights), created.token));
+    place.querySelector<HTMLElement>('.command button')?.focus();
+  });
 
   const hasArchive = () => props.install.processors.length > 0;
   const script = () => installScript(props.install, token(), dashboardUrl, props.flags);
@@ -62,7 +59,8 @@ function Commands(props: { install: Install; agent: HostAgent; flags: readonly s
                 type="button"
                 class="primary"
                 disabled={props.agent.name === ''}
-                onClick={() => void createToken(props.agent)}
+                aria-busy={creation.isUnderWay()}
+                onClick={() => void creation.run(props.agent)}
               >
                 Create a token
               </button>
@@ -77,13 +75,13 @@ function Commands(props: { install: Install; agent: HostAgent; flags: readonly s
         </p>
         <CopyCommand text={script()} summary={script().includes('\n') ? 'Show the commands' : ''} />
       </Show>
-      <Problem text={problem()} />
+      <Problem text={creation.problem()} />
     </div>
   );
 }
 
 export function AddHostSteps() {
-  const [install] = createResource(() => request('GET /api/v1/install'));
+  const install = createRouteAnswer('GET /api/v1/install');
   const [name, setName] = createSignal('');
   const [labels, setLabels] = createSignal('');
   const [ticked, setTicked] = createSignal(BOXES.flatMap(({ id, off }) => (off === undefined ? [] : id)));
@@ -98,10 +96,7 @@ export function AddHostSteps() {
     }
   });
   return (
-    <Show
-      when={!install.error && install()}
-      fallback={install.error && <p class="notice">{messageOf(install.error)}</p>}
-    >
+    <Answered answer={install()} what="the commands">
       {(info) => (
         <div class="add-host-steps fields">
           <div class="pair">
@@ -144,7 +139,7 @@ export function AddHostSteps() {
           </p>
         </div>
       )}
-    </Show>
+    </Answered>
   );
 }
 

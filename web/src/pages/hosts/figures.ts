@@ -1,4 +1,5 @@
-// The main figures of a host, for cards, the table and sorting.
+// The main figures of a host, for cards and the table.
+import { devicesOf, totalOf } from '../../store/agent-series.ts';
 import type { HostRows, Table } from '../../store/host-rows.ts';
 import { gauge, newest, type Points, trafficOf, writableDisks } from '../../store/points.ts';
 
@@ -12,8 +13,15 @@ export interface Figures {
   readonly load: number | null;
 }
 
-/** The table is sorted by the means of this many seconds, because the newest values would reorder it all the time. */
-const MEAN_SECONDS = 60;
+export const FIGURE_METRICS = [
+  'system.cpu.utilization',
+  'system.memory.utilization',
+  'system.filesystem.utilization',
+  'system.filesystem.readonly',
+  totalOf('network'),
+  ...devicesOf('network'),
+  'system.cpu.load_average.1m',
+];
 
 const pointsOf = (table: Table, metric: string): Points => gauge(table.columns.get(metric)?.values ?? []);
 
@@ -35,12 +43,4 @@ export function figuresOf(rows: HostRows): Figures {
   const recent = rows.between(rows.times.at(-3) ?? 0, Number.POSITIVE_INFINITY);
   const of = (key: keyof typeof POINTS) => newest(POINTS[key](recent)) ?? newest(POINTS[key](rows));
   return { cpu: of('cpu'), memory: of('memory'), disk: fullest(rows), in: of('in'), out: of('out'), load: of('load') };
-}
-
-/** The value by which the table sorts a host. */
-export function sortValue(rows: HostRows, key: keyof Figures): number | null {
-  if (key === 'disk') return fullest(rows);
-  const recent = rows.between((rows.times.at(-1) ?? 0) - MEAN_SECONDS, Number.POSITIVE_INFINITY);
-  const values = POINTS[key](recent).filter((value) => value !== null);
-  return values.length === 0 ? null : values.reduce((sum, value) => sum + value, 0) / values.length;
 }

@@ -1,6 +1,7 @@
 // A heat map of one metric: hosts × time. A click opens the host at that time, or live if the time is recent.
 import { createEffect, createMemo, createSignal, on, onCleanup, onMount, Show } from 'solid-js';
 import { isSameJson } from '../../../../src/core/base/collections.ts';
+import { AnswerNote } from '../../answers/answered.tsx';
 import { colour, hatch, startDrawing } from '../../charts/canvas.ts';
 import { drawHeat, heatRamp } from '../../charts/heat.ts';
 import { HeatScale } from '../../charts/heat-scale.tsx';
@@ -11,6 +12,7 @@ import { ExploreLink } from '../../panels/explore-link.tsx';
 import { metricLines } from '../../panels/fleet-queries.ts';
 import { dayAndSecond, duration } from '../../parts/format.ts';
 import { MetricChooser } from '../../parts/metric-chooser.tsx';
+import { Notice } from '../../parts/problem.tsx';
 import { Segmented } from '../../parts/segmented.tsx';
 import { type Host, hostName } from '../../store/host.ts';
 import { metricOf } from '../../store/metrics.ts';
@@ -21,8 +23,6 @@ import { type HeatPlace, placeHosts } from './heat-groups.ts';
 
 const NAMES_WIDTH = 84;
 const FOOT = 20;
-/** For more hosts, the link to Explore is for all, because their names might not fit into an address. */
-const NAMED_MAX = 50;
 /** A click opens the host's charts with at least this many seconds on each side of the clicked time. */
 const AROUND = 150;
 
@@ -50,7 +50,7 @@ export function HeatMap(props: { hosts: readonly Host[] }) {
       const metric = metricOf(query('metric') ?? 'cpu');
       const [window, at] = [heatWindow(), moment()];
       const step = at === null ? window.step : stepSince(at - window.seconds, window.step);
-      return { metric, fn: query('fn') ?? metric.fn, window: { ...window, step }, at };
+      return { metric, fn: query('fn'), window: { ...window, step }, at };
     },
     undefined,
     { equals: isSameJson },
@@ -59,9 +59,8 @@ export function HeatMap(props: { hosts: readonly Host[] }) {
 
   const cells = createHeatCells(() => props.hosts, terms);
   const lineForEachHost = () => {
-    const { metric, fn, window } = terms();
-    const hostIds = props.hosts.length > NAMED_MAX ? [] : props.hosts.map(({ hostId }) => hostId);
-    return metricLines(metric, hostIds, { fn, seconds: window.step, measure: cells().series });
+    const { fn, named, series } = cells();
+    return metricLines(terms().metric, named, { fn, seconds: terms().window.step, measure: series });
   };
 
   function draw(): void {
@@ -70,7 +69,7 @@ export function HeatMap(props: { hosts: readonly Host[] }) {
     const { context, width: canvasWidth, height } = drawing;
     const inner = canvasWidth - NAMES_WIDTH;
     const ramp = heatRamp();
-    const { lines, range, isLoading, top } = cells();
+    const { lines, range, answer, top } = cells();
     context.font = '12px system-ui, sans-serif';
     context.textAlign = 'left';
     context.textBaseline = 'middle';
@@ -80,7 +79,7 @@ export function HeatMap(props: { hosts: readonly Host[] }) {
       const shares = line.map((value) => (value === null ? null : value / top));
       drawHeat(context, strip, shares, ramp);
       // Before its first row, the host may not have existed. After it, empty cells are gaps.
-      for (const [start, end] of isLoading ? [] : runsWithout(line)) {
+      for (const [start, end] of answer.state === 'fresh' ? runsWithout(line) : []) {
         const x = NAMES_WIDTH + (start / line.length) * inner;
         hatch(context, { x, y, width: ((end - start) / line.length) * inner, height: rowHeight });
       }
@@ -126,7 +125,7 @@ export function HeatMap(props: { hosts: readonly Host[] }) {
   });
 
   return (
-    <section class="card heat-map">
+    <section class="card heat-map" data-answer={cells().answer.state}>
       <div class="head">
         <MetricChooser
           chosen={terms().metric.id}
@@ -141,7 +140,7 @@ export function HeatMap(props: { hosts: readonly Host[] }) {
           onChoose={(seconds) => setQuery({ window: String(seconds) })}
         />
         <span class="muted small">
-          {cells().problem ?? (cells().isLoading ? 'loading …' : `${duration(terms().window.step * 1000)} per column`)}
+          {cells().answer.state === 'loading' ? 'loading …' : `${duration(terms().window.step * 1000)} per column`}
         </span>
         <ExploreLink
           spec={lineForEachHost()}
@@ -150,6 +149,8 @@ export function HeatMap(props: { hosts: readonly Host[] }) {
         />
         <HeatScale from="0" to={markText(cells().scale, cells().top)} />
       </div>
+      <AnswerNote answer={cells().answer} what="the heat map" />
+      <Notice text={cells().estimate && `Estimate: ${cells().estimate}.`} />
       {/* biome-ignore lint/a11y/useKeyWithClickEvents: keyboard users can open the same hosts in the table. */}
       <canvas
         ref={canvas}
@@ -171,7 +172,7 @@ export function HeatMap(props: { hosts: readonly Host[] }) {
               style={{ transform: `translate(min(${cell().x + 14}px, 100vw - 100% - 8px), ${cell().y + 16}px)` }}
             >
               {hostName(cell().host.hostId)} · {dayAndSecond(cell().time * 1000)} ·{' '}
-              {value() === null ? 'no rows' : cells().scale.format(value())}
+              {value() === null && cells().answer.state === 'fresh' ? 'no rows' : cells().scale.format(value())}
             </div>
           );
         }}

@@ -16,6 +16,7 @@ export function HostCard(props: { fleet: FleetView; host: Host }) {
   };
   return (
     <article
+      ref={shown.watch}
       class="card host"
       data-host={props.host.hostId}
       data-state={props.fleet.stateOf(props.host)}

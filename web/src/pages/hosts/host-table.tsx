@@ -1,13 +1,14 @@
-import { createEffect, createMemo, createSignal, For, on, onCleanup, onMount, Show } from 'solid-js';
+import { createMemo, createSignal, For, onCleanup, onMount, Show } from 'solid-js';
+import { lastValue } from '../../answers/answer.ts';
+import { noteOf } from '../../answers/answered.tsx';
 import { Sparkline } from '../../charts/sparkline.tsx';
 import { link } from '../../frame/address.ts';
 import { bytesPerSecond, percent, plainNumber } from '../../parts/format.ts';
 import { StateMark } from '../../parts/host-state.tsx';
-import { browserNow } from '../../parts/now.ts';
 import { type Host, hostName } from '../../store/host.ts';
 import { type SortKey, sortHosts } from './choose-hosts.ts';
 import { hostPathUntilMoment } from '../../store/moment.ts';
-import type { FleetView } from './fleet-view.tsx';
+import type { FleetView, Order } from './fleet-view.tsx';
 import { SelectHost } from './selection.tsx';
 
 export const COLUMNS: readonly { key: SortKey; label: string; span?: number }[] = [
@@ -24,13 +25,12 @@ const SORTED_BY: Readonly<Record<SortKey, string>> = {
   cpu: 'the mean CPU of the last minute',
   memory: 'the mean memory of the last minute',
   disk: 'the fullest disk',
-  in: 'the mean incoming traffic of the last minute',
-  out: 'the mean outgoing traffic of the last minute',
+  in: 'the mean incoming traffic of the last two minutes',
+  out: 'the mean outgoing traffic of the last two minutes',
   load: 'the mean load of the last minute',
 };
 /** The widths of the columns, in percent. CPU and memory have two each. The last one is for notes. */
 const WIDTHS = [16, 5, 12, 6, 12, 11, 8, 8, 6, 16];
-const SORT_EVERY_MS = 5_000;
 /** Rows are added while the user scrolls, because thousands at once would take seconds. */
 const ROWS_AT_ONCE = 250;
 const SPARK_SECONDS = 120;
@@ -55,7 +55,7 @@ export function HostTable(props: {
   return (
     <div class="card fleet">
       <table>
-        <caption class="muted small">Sorted by {caption()}.</caption>
+        <caption class="muted small">{sorted.note() || `Sorted by ${caption()}.`}</caption>
         {/* Fixed widths, so that columns do not move when values change. */}
         <colgroup>
           <For each={WIDTHS}>{(width) => <col style={{ width: `${width}%` }} />}</For>
@@ -83,38 +83,29 @@ export function HostTable(props: {
           <For each={sorted.hosts().slice(0, shown())}>{(host) => <Row fleet={props.fleet} host={host} />}</For>
         </tbody>
       </table>
-      <Show when={shown() < props.hosts.length}>
+      <Show when={shown() < sorted.hosts().length}>
         <More onSeen={() => setShown((count) => count + ROWS_AT_ONCE)} />
       </Show>
     </div>
   );
 }
 
-/** New values change the order only every few seconds, and not while the pointer is on the rows. New hosts change it at once. */
+/** New values do not change the order while the pointer is on the rows. New hosts change it at once. */
 function useStableOrder(props: { fleet: FleetView; hosts: readonly Host[]; sort: SortKey; isReversed: boolean }) {
-  const [turn, setTurn] = createSignal(0);
-  let isHeld = false;
-  let sortedAt = 0;
-  createEffect(
-    on(browserNow, (now) => {
-      if (isHeld || now - sortedAt < SORT_EVERY_MS) return;
-      sortedAt = now;
-      setTurn((count) => count + 1);
-    }),
-  );
-  // When the page opens, the list of hosts arrives before their rows.
-  const reporting = createMemo(() => props.hosts.filter((host) => props.fleet.hasFigures(host)).length);
-  const hosts = createMemo(() => {
-    turn();
-    reporting();
-    return sortHosts(props.hosts, props.sort, (host, key) => props.fleet.sortValue(host, key), props.isReversed);
+  const answer = props.fleet.useOrder(() => (props.sort === 'name' ? null : props.sort));
+  const [isHeld, hold] = createSignal(false);
+  const order = createMemo((before: Order | undefined) => {
+    const newest = lastValue(answer());
+    return isHeld() && newest?.key === before?.key ? before : newest;
   });
-  return {
-    hosts,
-    hold(held: boolean) {
-      isHeld = held;
-    },
-  };
+  // Rows in another order would load the figures of hosts that leave the screen at once.
+  const isAwaited = createMemo(() => props.sort !== 'name' && answer().state === 'loading');
+  const hosts = createMemo(() =>
+    isAwaited()
+      ? []
+      : sortHosts(props.hosts, props.sort, ({ hostId }) => order()?.values.get(hostId) ?? null, props.isReversed),
+  );
+  return { hosts, hold, note: () => (isAwaited() ? 'Sorting …' : noteOf(answer(), 'the order')) };
 }
 
 function More(props: { onSeen: () => void }) {
@@ -147,7 +138,12 @@ function Row(props: { fleet: FleetView; host: Host }) {
     />
   );
   return (
-    <tr data-host={props.host.hostId} data-state={props.fleet.stateOf(props.host)} data-old={shown.isOld()}>
+    <tr
+      ref={shown.watch}
+      data-host={props.host.hostId}
+      data-state={props.fleet.stateOf(props.host)}
+      data-old={shown.isOld()}
+    >
       <th scope="row">
         <SelectHost hostId={props.host.hostId} />
         <a href={link(hostPathUntilMoment(props.host.hostId, props.fleet.seconds))}>

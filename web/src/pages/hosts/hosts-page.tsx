@@ -1,5 +1,7 @@
 // The page "Hosts": cards for a few hosts, a table for many, or a heat map. It shows the present, or a moment of the past.
-import { createEffect, createMemo, createSignal, For, Match, onMount, Show, Switch } from 'solid-js';
+import { createMemo, createSignal, For, Match, onMount, Show, Switch } from 'solid-js';
+import { combine, lastValue } from '../../answers/answer.ts';
+import { AnswerNote } from '../../answers/answered.tsx';
 import { Notice } from '../../parts/problem.tsx';
 import './hosts.css';
 import { go, link, query, setQuery } from '../../frame/address.ts';
@@ -7,7 +9,7 @@ import { count } from '../../parts/format.ts';
 import { StateMark } from '../../parts/host-state.tsx';
 import { Segmented } from '../../parts/segmented.tsx';
 import { MOMENT_KEYS, MomentChooser, MomentNotice } from '../../parts/moment-chooser.tsx';
-import { createFleet, MANY_HOSTS } from '../../store/fleet.ts';
+import { createFleet } from '../../store/fleet.ts';
 import type { Host } from '../../store/host.ts';
 import { searchHosts } from '../../store/host-search.ts';
 import { moment } from '../../store/moment.ts';
@@ -34,6 +36,8 @@ type View = (typeof VIEWS)[number][0];
 
 /** More cards do not fit on the screen of a laptop. */
 const CARDS_MAX = 12;
+/** A browser cannot draw more cards, or rows of a heat map. The table adds its rows while the user scrolls. */
+const DRAWN_MAX = 1_000;
 /** The default order of the table: the busiest hosts first. */
 const FIRST_SORT: SortKey = 'cpu';
 
@@ -64,30 +68,37 @@ const Notices = (props: { text: string | undefined; listed: number; found: numbe
     <Notice text={props.text} />
     <Show when={props.listed < props.found}>
       <p class="notice">
-        Only the first {props.listed} of {count(props.found, 'host')} by name are shown and sorted. Search or filter to
-        see others. <a href={link('/top')}>Top</a> ranks them all.
+        Only the first {props.listed} of {count(props.found, 'host')} by name are shown. Search or filter to see others,
+        or choose the table.
       </p>
     </Show>
   </>
 );
 
-type HostsOf = () => readonly Host[];
-
-/** A browser cannot follow the rows of a large fleet, so the page lists and streams only some of the hosts that were found. */
-function useListed(fleet: () => FleetView, all: HostsOf, found: HostsOf, stream: (ids: readonly string[]) => void) {
-  const byName = createMemo(() =>
-    sortHosts(found(), 'name', () => null).slice(0, kind() === 'host' && fleet().isLive ? MANY_HOSTS : undefined),
-  );
-  createEffect(() => {
-    if (fleet().hosts().length <= MANY_HOSTS) return stream(fleet().isLoaded() ? ['*'] : []);
-    const listed = byName().slice(0, MANY_HOSTS);
-    stream(listed.map(({ hostId }) => hostId));
-  });
+/** A button for each state, with the number of the hosts in it that the search has found. */
+function StateFilters(props: { fleet: FleetView; found: readonly Host[]; chosen: string | null }) {
   const totals = createMemo(() => {
-    const { states, isIn } = fleet();
-    return new Map(states.map((name) => [name, all().filter((host) => isIn(host, name)).length]));
+    const { states, isIn } = props.fleet;
+    return new Map(states.map((name) => [name, props.found.filter((host) => isIn(host, name)).length]));
   });
-  return { byName, inState: (name: string): number => totals().get(name) ?? 0 };
+  return (
+    <div class="filters" data-answer={props.fleet.answer().state}>
+      <For each={props.fleet.states.filter((name) => totals().get(name) || props.chosen === name)}>
+        {(name) => (
+          <button
+            type="button"
+            aria-pressed={props.chosen === name}
+            onClick={() => setQuery({ state: props.chosen === name ? null : name })}
+          >
+            <Show when={name === WITH_ALERTS} fallback={<StateMark state={name} />}>
+              <span class="alert-mark">▲</span>
+            </Show>
+            {'value' in props.fleet.answer() && totals().get(name)} {name}
+          </button>
+        )}
+      </For>
+    </div>
+  );
 }
 
 /** With `kind=target`, it is the view "All sources" of the page "Targets". */
@@ -95,10 +106,9 @@ export function Hosts() {
   const at = createMemo(moment);
   // A phone shows the view and the moment only on request, to leave room for the hosts.
   const [showsOptions, setShowsOptions] = createSignal(at() !== null);
-  const [streamed, setStreamed] = createSignal<readonly string[]>([], { equals: (a, b) => a.join() === b.join() });
   const fleet = createMemo(() => {
     const time = at();
-    return time === null ? createLiveFleet(createFleet(streamed)) : createPastFleet(time);
+    return time === null ? createLiveFleet(createFleet()) : createPastFleet(time);
   });
   const hosts = createMemo(() => ofKind(fleet().hosts(), kind()));
   const search = () => query('q') ?? '';
@@ -111,13 +121,15 @@ export function Hosts() {
     return chosen?.[0] ?? (hosts().length > CARDS_MAX ? 'table' : 'cards');
   });
   const targetLabels = useTargetLabels(search, at, hosts);
-  const found = createMemo(() => searchHosts(hosts(), search(), targetLabels()?.labels));
-  const notice = () => fleet().notice() || targetLabels()?.problem;
+  const found = createMemo(() => searchHosts(hosts(), search(), lastValue(targetLabels())));
+  const known = createMemo(() => combine({ hosts: fleet().answer(), labels: targetLabels() }));
   const shown = createMemo(() => {
     const name = state();
     return name === null ? found().hosts : found().hosts.filter((host) => fleet().isIn(host, name));
   });
-  const { byName, inState } = useListed(fleet, hosts, shown, setStreamed);
+  const byName = createMemo(() =>
+    sortHosts(shown(), 'name', () => null).slice(0, kind() === 'host' && view() !== 'table' ? DRAWN_MAX : undefined),
+  );
 
   /** The filters that hide hosts, by their parameter in the address. */
   const filters = () => [
@@ -129,22 +141,7 @@ export function Hosts() {
     <>
       <div class="head hosts-head">
         <Title />
-        <div class="filters">
-          <For each={fleet().states.filter((name) => inState(name) > 0 || state() === name)}>
-            {(name) => (
-              <button
-                type="button"
-                aria-pressed={state() === name}
-                onClick={() => setQuery({ state: state() === name ? null : name })}
-              >
-                <Show when={name === WITH_ALERTS} fallback={<StateMark state={name} />}>
-                  <span class="alert-mark">▲</span>
-                </Show>
-                {inState(name)} {name}
-              </button>
-            )}
-          </For>
-        </div>
+        <StateFilters fleet={fleet()} found={found().hosts} chosen={state()} />
         <TargetsLink all={fleet().hosts()} found={searchHosts(fleet().hosts(), search()).hosts} />
         <Show when={hosts().length > 0 || at() !== null}>
           <div class="controls">
@@ -180,82 +177,82 @@ export function Hosts() {
         </Show>
       </div>
       <MomentNotice other={['Top', '/top']}>Alerts and heartbeats of that time are not shown.</MomentNotice>
-      <Notices text={notice()} listed={byName().length} found={shown().length} />
-      <Show when={shown().length > 0 && found().unmatched.length > 0}>
+      <AnswerNote answer={known()} what="the hosts" />
+      <Notices text={fleet().notice()} listed={byName().length} found={shown().length} />
+      <Show when={known().state === 'fresh' && shown().length > 0 && found().unmatched.length > 0}>
         <p class="muted small unmatched">No host matches {found().unmatched.join(', ')}.</p>
       </Show>
       <CompareBar found={kind() === 'host' ? shown() : []} />
-      <Switch>
-        <Match when={fleet().problem() !== null}>
-          <section class="card empty">
-            <h2>The hosts cannot be listed</h2>
-            <p class="muted">{fleet().problem()}</p>
-          </section>
-        </Match>
-        <Match when={!fleet().isLoaded() || (shown().length === 0 && targetLabels() === null)}>
-          <p class="muted">Waiting for the brokers …</p>
-        </Match>
-        <Match when={kind() === 'target' && (shown().length > 0 || hosts().length === 0)}>
-          <TargetTable fleet={fleet()} targets={byName()} />
-        </Match>
-        <Match when={hosts().length === 0 && at() !== null}>
-          <section class="card empty">
-            <h2>No host had reported at that time</h2>
-          </section>
-        </Match>
-        <Match when={hosts().length === 0}>
-          <section class="card empty">
-            <h2>No host has reported yet</h2>
-            <AddHostSteps />
-          </section>
-        </Match>
-        <Match when={shown().length === 0}>
-          <section class="card empty">
-            <h2>No host matches</h2>
-            <p class="muted">
-              {count(hosts().length, 'host is', 'hosts are')} hidden by{' '}
-              {filters()
-                .map(({ says }) => says)
-                .join(' and ')}
-              .
-            </p>
-            <div class="ways-out">
-              <For each={filters().length > 1 ? filters() : []}>
-                {({ name, clear }) => (
-                  <button type="button" onClick={() => setQuery({ [name]: null })}>
-                    {clear}
-                  </button>
-                )}
-              </For>
-              <button type="button" onClick={() => setQuery({ q: null, state: null })}>
-                Show all
-              </button>
+      <div class="answer" data-answer={known().state}>
+        <Switch>
+          {/* Only a fresh answer can say that there is none. */}
+          <Match when={shown().length === 0 && known().state !== 'fresh'}>
+            <Show when={known().state === 'loading'}>
+              <p class="muted loading">Waiting for the brokers …</p>
+            </Show>
+          </Match>
+          <Match when={kind() === 'target' && (shown().length > 0 || hosts().length === 0)}>
+            <TargetTable fleet={fleet()} targets={byName()} />
+          </Match>
+          <Match when={hosts().length === 0 && at() !== null}>
+            <section class="card empty">
+              <h2>No host had reported at that time</h2>
+            </section>
+          </Match>
+          <Match when={hosts().length === 0}>
+            <section class="card empty">
+              <h2>No host has reported yet</h2>
+              <AddHostSteps />
+            </section>
+          </Match>
+          <Match when={shown().length === 0}>
+            <section class="card empty">
+              <h2>No host matches</h2>
+              <p class="muted">
+                {count(hosts().length, 'host is', 'hosts are')} hidden by{' '}
+                {filters()
+                  .map(({ says }) => says)
+                  .join(' and ')}
+                .
+              </p>
+              <div class="ways-out">
+                <For each={filters().length > 1 ? filters() : []}>
+                  {({ name, clear }) => (
+                    <button type="button" onClick={() => setQuery({ [name]: null })}>
+                      {clear}
+                    </button>
+                  )}
+                </For>
+                <button type="button" onClick={() => setQuery({ q: null, state: null })}>
+                  Show all
+                </button>
+              </div>
+            </section>
+          </Match>
+          <Match when={view() === 'table'}>
+            <HostTable
+              fleet={fleet()}
+              hosts={byName()}
+              sort={sort()}
+              isReversed={isReversed()}
+              onSort={(key) =>
+                setQuery({
+                  sort: key === FIRST_SORT ? null : key,
+                  order: key === sort() && !isReversed() ? 'reversed' : null,
+                })
+              }
+            />
+          </Match>
+          <Match when={view() === 'heat'}>
+            <HeatMap hosts={byName()} />
+          </Match>
+          <Match when={view() === 'cards'}>
+            <div class="cards">
+              <For each={byName()}>{(host) => <HostCard fleet={fleet()} host={host} />}</For>
             </div>
-          </section>
-        </Match>
-        <Match when={view() === 'table'}>
-          <HostTable
-            fleet={fleet()}
-            hosts={byName()}
-            sort={sort()}
-            isReversed={isReversed()}
-            onSort={(key) =>
-              setQuery({
-                sort: key === FIRST_SORT ? null : key,
-                order: key === sort() && !isReversed() ? 'reversed' : null,
-              })
-            }
-          />
-        </Match>
-        <Match when={view() === 'heat'}>
-          <HeatMap hosts={byName()} />
-        </Match>
-        <Match when={view() === 'cards'}>
-          <div class="cards">
-            <For each={byName()}>{(host) => <HostCard fleet={fleet()} host={host} />}</For>
-          </div>
-        </Match>
-      </Switch>
+          </Match>
+        </Switch>
+      </div>
     </>
   );
 }

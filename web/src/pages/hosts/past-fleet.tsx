@@ -1,19 +1,20 @@
 // The hosts at a moment of the past. The brokers keep no past states, so a host's state is told from its samples up to that moment.
-import { Show } from 'solid-js';
+import { createMemo, Show } from 'solid-js';
+import { lastValue, mapAnswer } from '../../answers/answer.ts';
+import { createAnswer } from '../../answers/read.ts';
 import { type Json, request } from '../../parts/api.ts';
 import { duration } from '../../parts/format.ts';
-import { usualStep } from '../../store/gaps.ts';
+import { silenceAt } from '../../store/gaps.ts';
 import type { Host } from '../../store/host.ts';
+import { fetchHosts } from '../../store/long-lists.ts';
 import { aggregatedAs, metricOf } from '../../store/metrics.ts';
-import { rangeUntil, stepSince, usePastAnswer } from '../../store/moment.ts';
+import { LONG_PATIENCE_MS, rangeUntil, stepSince } from '../../store/moment.ts';
 import type { Figures } from './figures.ts';
 import type { FleetView } from './fleet-view.tsx';
 
 /** A value counts for this many seconds, as in PromQL. */
 export const LOOKBACK = 300;
 const [STEP, LONG_STEP, MANY_HOSTS] = [5, 30, 1_000];
-/** As for the state `stale`: a host is silent after this many seconds, and this many of its intervals. */
-const [SILENT_SECONDS, SILENT_SAMPLES] = [15, 3];
 const KEYS = ['cpu', 'memory', 'disk', 'in', 'out', 'load'] as const;
 
 type Line = Json<'Aggregate'>['series'][number];
@@ -23,7 +24,8 @@ interface Past {
   readonly hosts: readonly Host[];
   readonly lines: ReadonlyMap<string, Lines>;
   readonly step: number;
-  readonly notice: string;
+  readonly doubt: string | undefined;
+  readonly estimate: string;
 }
 
 /** The list no longer has a target that Prometheus has removed, but its samples stay. */
@@ -32,9 +34,9 @@ const unlisted = (hostId: string): Host => ({
   ...{ hostId, kind: 'host', state: 'removed', stateSince: null, current: true, labels: {}, firstSeen: 0, lastSeen: 0 },
 });
 
-async function askPast(at: number): Promise<Past> {
+async function askPast(at: number, signal: AbortSignal): Promise<Past> {
   const range = rangeUntil(at, LOOKBACK);
-  const list = await request('GET /api/v1/hosts');
+  const list = await fetchHosts();
   const step = stepSince(at - LOOKBACK, list.hosts.length > MANY_HOSTS ? LONG_STEP : STEP);
   const answers = await Promise.all(
     KEYS.map((key) => {
@@ -43,6 +45,7 @@ async function askPast(at: number): Promise<Past> {
       const steps = key === 'disk' ? {} : { step: `${step}s` };
       return request('GET /api/v1/aggregate', {
         query: { metric: aggregatedAs(metric), fn, by: 'host', ...range, ...steps },
+        signal,
       });
     }),
   );
@@ -54,7 +57,6 @@ async function askPast(at: number): Promise<Past> {
     }
   });
   const listed = new Set(list.hosts.map(({ hostId }) => hostId));
-  const reason = list.reason || answers.find(({ complete }) => !complete)?.incompleteReason;
   return {
     // A host can have samples from before it was first seen.
     hosts: [
@@ -63,16 +65,22 @@ async function askPast(at: number): Promise<Past> {
     ],
     lines,
     step,
-    notice: reason
-      ? `Some values are missing: ${reason}`
-      : (answers.find((one) => one.estimateReason)?.estimateReason ?? ''),
+    doubt: list.reason || answers.find(({ complete }) => !complete)?.incompleteReason,
+    estimate: answers.find((one) => one.estimateReason)?.estimateReason ?? '',
   };
 }
 
 const timesOf = (line: Line | undefined): number[] => line?.timestamps.map((ms) => ms / 1000) ?? [];
 
 export function createPastFleet(at: number): FleetView {
-  const { answer, problem } = usePastAnswer(() => askPast(at));
+  const past = createAnswer({
+    name: 'past fleet',
+    input: () => at,
+    ask: askPast,
+    patienceMs: LONG_PATIENCE_MS,
+    doubt: ({ doubt }) => doubt,
+  });
+  const answer = createMemo(() => lastValue(past()));
   const linesOf = ({ hostId }: Host): Lines => answer()?.lines.get(hostId) ?? {};
   const valueOf = (host: Host, key: keyof Figures) => linesOf(host)[key]?.values.at(-1) ?? null;
 
@@ -83,20 +91,15 @@ export function createPastFleet(at: number): FleetView {
       .map(timesOf)
       .sort((a, b) => (b.at(-1) ?? 0) - (a.at(-1) ?? 0));
     if (times === undefined) return disk === undefined ? null : 0;
-    const step = answer()?.step ?? STEP;
-    const age = at - (times.at(-1) ?? 0) - step;
-    // A single sample does not tell the interval, which may be a minute.
-    const interval = times.length > 1 ? usualStep(times, step) : 60;
-    return age > Math.max(SILENT_SECONDS, SILENT_SAMPLES * interval) ? age : 0;
+    return silenceAt(times, answer()?.step ?? STEP, at);
   }
   const stateOf = (host: Host) => (silenceOf(host) === 0 ? 'reporting' : 'without values');
 
   return {
     isLive: false,
     hosts: () => answer()?.hosts ?? [],
-    isLoaded: () => answer() !== null,
-    problem,
-    notice: () => answer()?.notice ?? '',
+    answer: past,
+    notice: () => answer()?.estimate ?? '',
     seconds: LOOKBACK,
     states: ['reporting', 'without values'],
     stateOf,
@@ -113,8 +116,15 @@ export function createPastFleet(at: number): FleetView {
           </span>
         </Show>
       ),
+      watch() {},
     }),
-    hasFigures: () => true,
-    sortValue: valueOf,
+    useOrder: (sorted) =>
+      createMemo(() => {
+        const key = sorted() ?? 'cpu';
+        return mapAnswer(past(), ({ hosts }) => ({
+          key,
+          values: new Map(hosts.map((host) => [host.hostId, valueOf(host, key)])),
+        }));
+      }),
   };
 }

@@ -1,9 +1,11 @@
 // The smaller parts of the first page.
 import { createMemo, Index, Show } from 'solid-js';
+import { type Answer, freshValue, lastValue } from '../../answers/answer.ts';
+import { AnswerNote } from '../../answers/answered.tsx';
+import { createAnswer, createRouteAnswer } from '../../answers/read.ts';
 import { link } from '../../frame/address.ts';
 import { type Json, request } from '../../parts/api.ts';
 import { count, day, duration, shortDuration, timeOfDay, whenText } from '../../parts/format.ts';
-import { createPolled } from '../../parts/polled.ts';
 import { activeAlerts } from '../../store/alerts.ts';
 import { clusterHealth } from '../../store/cluster.ts';
 import { hostName } from '../../store/host.ts';
@@ -113,16 +115,20 @@ export function SitesAndJobs(props: { data: OverviewData }) {
 }
 
 export function LatestChanges() {
-  const { answer } = createPolled(
-    () => request('GET /api/v1/annotations', { query: { ...CHANGES_ASKED, end: `${Math.ceil(serverNow())}` } }),
-    () => RARELY_MS,
-  );
+  const changes = createAnswer({
+    name: 'latest changes',
+    ask: (_, signal) =>
+      request('GET /api/v1/annotations', { query: { ...CHANGES_ASKED, end: `${Math.ceil(serverNow())}` }, signal }),
+    everyMs: RARELY_MS,
+  });
+  const answer = () => lastValue(changes());
   return (
-    <Show when={answer()?.annotations.length}>
-      <section class="card box">
+    <Show when={answer()?.annotations.length || changes().state === 'failed'}>
+      <section class="card box" data-answer={changes().state}>
         <header>
           <h2>What changed</h2>
         </header>
+        <AnswerNote answer={changes()} what="the changes" />
         <ul class="rows">
           <Index each={answer()?.annotations.slice(0, CHANGES)}>
             {(change) => (
@@ -143,8 +149,10 @@ export function LatestChanges() {
   );
 }
 
-function backupText({ backups, complete }: Json<'Upkeep'>): string {
-  if (backups.length === 0) return complete ? 'No backups are scheduled' : '';
+function backupText(upkeep: Answer<Json<'Upkeep'>>): string {
+  const backups = freshValue(upkeep)?.backups;
+  if (backups === undefined) return upkeep.state === 'loading' ? '' : 'The state of the backups is not known';
+  if (backups.length === 0) return 'No backups are scheduled';
   if (backups.some(({ problem }) => problem !== '')) return 'A backup has failed or is late';
   const oldestMs = Math.min(...backups.map(({ savedMs }) => savedMs ?? 0));
   return oldestMs === 0 ? 'The first backup is scheduled' : `Last backup: ${whenText(oldestMs)}`;
@@ -157,7 +165,7 @@ function brokersText(isKnown: boolean): string {
   return `${brokersUp} of ${count(brokers, 'broker')} up`;
 }
 
-export function Itself(props: { data: OverviewData; upkeep: Json<'Upkeep'> | undefined }) {
+export function Itself(props: { data: OverviewData; upkeep: Answer<Json<'Upkeep'>> }) {
   const Entry = (entry: { path: string; title: string; text: string }) => (
     <li>
       <a class="grow" href={link(entry.path)}>
@@ -171,7 +179,7 @@ export function Itself(props: { data: OverviewData; upkeep: Json<'Upkeep'> | und
         <h2>vedette itself</h2>
       </header>
       <ul class="rows">
-        <Entry path="/upkeep" title="Upkeep" text={props.upkeep === undefined ? '' : backupText(props.upkeep)} />
+        <Entry path="/upkeep" title="Upkeep" text={backupText(props.upkeep)} />
         <Entry path="/cluster" title="Cluster" text={brokersText(props.data.isKnown('brokers'))} />
         <Entry path="/map" title="Map" text="The whole system, live" />
         <Entry path="/inspector" title="Inspector" text="The statecharts, live" />
@@ -182,12 +190,13 @@ export function Itself(props: { data: OverviewData; upkeep: Json<'Upkeep'> | und
 
 /** Only `vedette up` lets users crash its brokers. */
 export function FailureDemo() {
-  const { answer } = createPolled(
-    () => request('GET /api/v1/faults'),
-    () => 10 * RARELY_MS,
-  );
+  const faults = createRouteAnswer('GET /api/v1/faults', {
+    call: () => (may('admin') ? {} : null),
+    everyMs: 10 * RARELY_MS,
+  });
+  const answer = () => freshValue(faults());
   return (
-    <Show when={may('admin') && (answer()?.brokers.length ?? 0) >= DEMO_BROKERS}>
+    <Show when={(answer()?.brokers.length ?? 0) >= DEMO_BROKERS}>
       <section class="card failure-demo">
         <p class="grow">
           <b>Try to break it.</b> {answer()?.brokers.length} brokers run on this machine. Crash their leader, and see

@@ -65,13 +65,17 @@ export function FirstSteps(props: { data: OverviewData; upkeep: Json<'Upkeep'> |
   const isKnown = () => (['hosts', 'checks', 'receivers'] as const).every(props.data.isKnown);
   // They stay while an answer is missing, and so does a dialog that one has opened.
   const steps = createMemo<ReturnType<typeof stepsOf>>(
-    (before) => (isKnown() && props.upkeep?.complete ? stepsOf(props.data, props.upkeep) : before),
+    (before) => (isKnown() && props.upkeep ? stepsOf(props.data, props.upkeep) : before),
     [],
   );
   const done = () => steps().filter(({ isDone }) => isDone).length;
   return (
     <Show when={may('admin') && done() < steps().length}>
-      <section class="first-steps" classList={{ card: !isHidden() }}>
+      <section
+        class="first-steps"
+        classList={{ card: !isHidden() }}
+        data-answer={isKnown() && props.upkeep ? 'fresh' : 'old'}
+      >
         <header>
           <Show when={!isHidden()}>
             <h2>First steps</h2>

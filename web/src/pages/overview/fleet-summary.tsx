@@ -1,8 +1,10 @@
 // The hosts on the first page: a live card for each of a few. A larger fleet gets one mark for each host, and six cards.
-import { createEffect, createMemo, createSignal, For, Show } from 'solid-js';
+import { createMemo, For, Show } from 'solid-js';
+import { lastValue } from '../../answers/answer.ts';
+import { createRouteAnswer } from '../../answers/read.ts';
 import { hostPath, link } from '../../frame/address.ts';
-import { request } from '../../parts/api.ts';
 import { count } from '../../parts/format.ts';
+import { Notice } from '../../parts/problem.tsx';
 import { firing, isUrgent } from '../../store/alerts.ts';
 import { createFleet } from '../../store/fleet.ts';
 import { type Host, hostName } from '../../store/host.ts';
@@ -18,8 +20,7 @@ const WORDS = { bad: 'critical', warn: 'with warnings', none: 'unknown', ok: 'we
 
 /** Only the hosts on cards are streamed, so the page costs little for any fleet. */
 export function createShownFleet() {
-  const [streamed, setStreamed] = createSignal<readonly string[]>([]);
-  const fleet = createFleet(streamed);
+  const fleet = createFleet();
   const hosts = createMemo(() =>
     sortHosts(
       fleet.hosts.filter((host) => host.kind === 'host' && isWatched(host)),
@@ -38,14 +39,9 @@ export function createShownFleet() {
   const toneOf = ({ hostId }: Host): Tone => tones().get(hostId) ?? 'none';
 
   // They are asked for once, so that cards change places only when a host gets better or worse.
-  const [busiest, setBusiest] = createSignal<readonly string[] | null>(null);
-  createEffect(() => {
-    if (!isLarge()) return;
-    request('GET /api/v1/topk', { query: { metric: 'system.cpu.utilization', start: '-1m', k: `${CHOSEN}` } }).then(
-      ({ rows }) => setBusiest(rows.map(({ hostId }) => hostId)),
-      () => setBusiest([]),
-    );
-  });
+  const query = { metric: 'system.cpu.utilization', start: '-1m', k: `${CHOSEN}` };
+  const top = createRouteAnswer('GET /api/v1/topk', { call: () => (isLarge() ? { query } : null) });
+  const busiest = () => (top().state === 'loading' ? null : (lastValue(top())?.rows.map(({ hostId }) => hostId) ?? []));
   function choose(): readonly Host[] {
     if (!isLarge()) return hosts();
     const busy = busiest();
@@ -59,7 +55,6 @@ export function createShownFleet() {
   const cards = createMemo(choose, [], {
     equals: (a, b) => a.length === b.length && a.every((one, at) => one === b[at]),
   });
-  createEffect(() => setStreamed(cards().map(({ hostId }) => hostId)));
   return { fleet, view: createLiveFleet(fleet), hosts, cards, isLarge, toneOf };
 }
 
@@ -102,7 +97,8 @@ export function FleetSummary(props: { shown: ReturnType<typeof createShownFleet>
         <p class="muted small">Hosts with a problem come first, then the busiest.</p>
       </Show>
       <Show when={cards().length > 0}>
-        <div class="cards">
+        <Notice text={props.isKnown ? view.notice() : ''} />
+        <div class="cards" data-answer={view.answer().state}>
           <For each={cards()}>{(host) => <HostCard fleet={view} host={host} />}</For>
         </div>
       </Show>

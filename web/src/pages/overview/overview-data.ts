@@ -1,31 +1,35 @@
 // The answers from which the first page judges, and what is doubtful about each.
-import { createMemo, createSignal, onCleanup } from 'solid-js';
-import { messageOf, request } from '../../parts/api.ts';
+import { createMemo } from 'solid-js';
+import { type Answer, lastValue } from '../../answers/answer.ts';
+import { createRouteAnswer } from '../../answers/read.ts';
 import { browserNow } from '../../parts/now.ts';
-import { createPolled } from '../../parts/polled.ts';
-import { activeAlerts, alertsLoader, isComplete, pastAlerts } from '../../store/alerts.ts';
+import { activeAlerts, alertsAnswer, pastAlerts } from '../../store/alerts.ts';
 import { clusterHealth, isClusterUnavailable, isOverloaded } from '../../store/cluster.ts';
-import type { Fleet } from '../../store/fleet.ts';
+import { type Fleet, isOutdated } from '../../store/fleet.ts';
 import { linkState, serverNow } from '../../stream/connection.ts';
 import { createCoverage } from '../services/coverage-data.ts';
 import { type Facts, problemsOf, verdictOf } from './verdict.ts';
 import { byTone, kindsOfChecks, kindsOfHosts } from './watched.ts';
 
-interface Source {
-  readonly loadedMs: number | null;
-  readonly error: unknown;
-  /** The reason why the last answer is incomplete; '' if it is not. */
-  readonly lacking: string;
-}
-
 const EVERY_MS = 5_000;
 const PER_CHECK_MS = 10;
-/** A request that hangs fails late or never. So an answer of this age counts as missing. */
-const OLD_MS = 20_000;
 const FIRST_ANSWER_MS = 8_000;
 
-const lackOf = (answer?: { readonly complete: boolean; readonly incompleteReason?: string }): string =>
-  answer?.complete === false ? (answer.incompleteReason ?? 'the list is incomplete') : '';
+/** Returns '' if the answer can be trusted, and null while a new one is awaited. */
+function flawOf(answer: Answer<unknown>): string | null {
+  if (answer.state === 'fresh') return '';
+  return ('reason' in answer && answer.reason) || null;
+}
+
+function lost(): Facts['lost'] {
+  const alerts = alertsAnswer();
+  if (alerts.state === 'failed' || isOutdated(alerts))
+    return {
+      sinceMs: 'sinceMs' in alerts ? alerts.sinceMs : null,
+      reason: `The alerts cannot be read: ${flawOf(alerts)}.`,
+    };
+  return isClusterUnavailable() ? { sinceMs: null, reason: 'The brokers have no leader.' } : null;
+}
 
 function clusterDoubt(): string {
   const { state, missing } = clusterHealth();
@@ -35,61 +39,28 @@ function clusterDoubt(): string {
 }
 
 export function createOverviewData(fleet: Fleet) {
-  const checks = createPolled(
-    () => request('GET /api/v1/checks'),
-    (last) => Math.min(OLD_MS / 2, EVERY_MS + PER_CHECK_MS * (last?.checks.length ?? 0)),
-  );
-  const receivers = createPolled(
-    () => request('GET /api/v1/alerts/receivers'),
-    () => 2 * EVERY_MS,
-  );
+  const checks = createRouteAnswer('GET /api/v1/checks', {
+    everyMs: (last) => Math.min(2 * EVERY_MS, EVERY_MS + PER_CHECK_MS * (last?.checks.length ?? 0)),
+  });
+  const receivers = createRouteAnswer('GET /api/v1/alerts/receivers', { everyMs: 2 * EVERY_MS });
   const coverage = createCoverage(fleet);
   const openedMs = serverNow();
-  // A hidden page asks nothing, so its answers are old when it is shown again.
-  const [shownMs, setShownMs] = createSignal(Date.now());
-  const onShown = () => {
-    if (document.hidden) return;
-    setShownMs(Date.now());
-    for (const { load } of [alertsLoader, checks, receivers, { load: () => fleet.reload() }]) void load();
-  };
-  document.addEventListener('visibilitychange', onShown);
-  onCleanup(() => document.removeEventListener('visibilitychange', onShown));
-  const isPatient = createMemo(() => browserNow() - shownMs() < FIRST_ANSWER_MS);
-
-  /** Returns '' if the answer can be trusted, and null while it is awaited. */
-  function flawOf({ loadedMs, error, lacking }: Source): string | null {
-    if (error !== null) return messageOf(error);
-    if (loadedMs !== null && browserNow() - loadedMs < OLD_MS) return lacking;
-    return isPatient() ? null : 'no answer arrives';
-  }
-  const flaw = (source: () => Source) => createMemo(() => flawOf(source()));
-  const ofList = (list: typeof checks | typeof receivers) =>
-    flaw(() => ({ loadedMs: list.loadedMs(), error: list.error(), lacking: lackOf(list.answer()) }));
-  const alertsFlaw = flaw(() => ({ loadedMs: alertsLoader.loadedMs(), error: alertsLoader.error(), lacking: '' }));
+  const askedMs = Date.now();
+  const isPatient = createMemo(() => browserNow() - askedMs < FIRST_ANSWER_MS);
   const flaws = {
-    hosts: flaw(() => ({
-      loadedMs: fleet.answered()?.atMs ?? null,
-      error: fleet.problem(),
-      lacking: fleet.answered()?.lacking ?? '',
-    })),
-    checks: ofList(checks),
-    receivers: ofList(receivers),
-    alerts: () => (alertsFlaw() === '' && !isComplete() ? 'the brokers are catching up' : alertsFlaw()),
+    hosts: () => flawOf(fleet.list()),
+    checks: () => flawOf(checks()),
+    receivers: () => flawOf(receivers()),
+    alerts: () => flawOf(alertsAnswer()),
     brokers: () => (clusterHealth().state !== 'unknown' ? '' : isPatient() ? null : 'no answer arrives'),
   };
-
-  function lost(): Facts['lost'] {
-    const sinceMs = alertsLoader.loadedMs();
-    if (alertsFlaw()) return { sinceMs, reason: `The alerts cannot be read: ${alertsFlaw()}.` };
-    return isClusterUnavailable() ? { sinceMs: null, reason: 'The brokers have no leader.' } : null;
-  }
   const doubts = () => [
     ...Object.entries(flaws).flatMap(([what, of]) => (of() ? `The ${what} are not all known: ${of()}.` : [])),
     ...[clusterDoubt(), linkState() === 'lost' ? 'The connection for live data is lost.' : ''].filter(Boolean),
   ];
 
   const ofHosts = createMemo(() => kindsOfHosts(fleet.hosts, coverage.services()));
-  const ofChecks = createMemo(() => kindsOfChecks(checks.answer()?.checks ?? []));
+  const ofChecks = createMemo(() => kindsOfChecks(lastValue(checks())?.checks ?? []));
   const things = createMemo(() =>
     Object.values({ ...ofChecks(), ...ofHosts() })
       .flatMap((kind) => kind.things)
@@ -108,7 +79,7 @@ export function createOverviewData(fleet: Fleet) {
       lastEndedMs: pastAlerts().length === 0 ? null : Math.max(...pastAlerts().map(({ sinceMs }) => sinceMs)),
       things: things(),
       brokersDown: clusterHealth().brokers - clusterHealth().brokersUp,
-      receivers: receivers.answer()?.receivers ?? [],
+      receivers: lastValue(receivers())?.receivers ?? [],
     });
   });
   const isKnown = (what: keyof typeof flaws) => flaws[what]() === '' && lost() === null;
@@ -118,8 +89,8 @@ export function createOverviewData(fleet: Fleet) {
     coverage,
     ofHosts,
     ofChecks,
-    checks: checks.answer,
-    receivers: receivers.answer,
+    checks: () => lastValue(checks()),
+    receivers: () => lastValue(receivers()),
     isKnown,
   };
 }

@@ -1,7 +1,7 @@
 // The first page: whether everything is all right, then checks, jobs and services, then the live hosts.
 import './overview.css';
-import { request } from '../../parts/api.ts';
-import { createPolled } from '../../parts/polled.ts';
+import { freshValue, lastValue } from '../../answers/answer.ts';
+import { createRouteAnswer } from '../../answers/read.ts';
 import { AllSites } from '../host/sites.tsx';
 import type { Page } from '../page.ts';
 import { Gaps } from '../services/gaps.tsx';
@@ -20,18 +20,17 @@ const GAPS_SHOWN = 3;
 function Overview() {
   const shown = createShownFleet();
   const data = createOverviewData(shown.fleet);
-  const upkeep = createPolled(
-    () => request('GET /api/v1/upkeep'),
-    (last) => (last === undefined || last.holdsMessages ? HELD_EVERY_MS : UPKEEP_EVERY_MS),
-  );
+  const upkeep = createRouteAnswer('GET /api/v1/upkeep', {
+    everyMs: (last) => (last?.holdsMessages ? HELD_EVERY_MS : UPKEEP_EVERY_MS),
+  });
   return (
     <div class="overview">
-      <MessageHold upkeep={upkeep} />
+      <MessageHold isHeld={lastValue(upkeep())?.holdsMessages === true} />
       <VerdictCard data={data} />
       <FailureDemo />
       <Tiles data={data} />
       <Gaps data={data.coverage} services={data.coverage.services()} most={GAPS_SHOWN} isBrief />
-      <FirstSteps data={data} upkeep={upkeep.answer()} />
+      <FirstSteps data={data} upkeep={freshValue(upkeep())} />
       <div class="overview-columns">
         <div>
           <FleetSummary shown={shown} isKnown={data.isKnown('hosts') && data.isKnown('alerts')} />
@@ -40,7 +39,7 @@ function Overview() {
         </div>
         <div>
           <LatestChanges />
-          <Itself data={data} upkeep={upkeep.answer()} />
+          <Itself data={data} upkeep={upkeep()} />
         </div>
       </div>
     </div>

@@ -12,7 +12,7 @@ const GAPS_SHOWN = 20;
 const ROWS_SHOWN = 100;
 
 export function AllServices() {
-  const fleet = createFleet(() => []);
+  const fleet = createFleet();
   const data = createCoverage(fleet);
   const search = () => query('q') ?? '';
   const found = createMemo(() => {
@@ -23,7 +23,7 @@ export function AllServices() {
   });
   const things = createMemo(() => found().map(serviceThing).sort(byTone));
   function note(): string {
-    if (!fleet.isLoaded()) return 'Asking the brokers …';
+    if (fleet.list().state !== 'fresh') return 'Asking the brokers …';
     if (found().length > ROWS_SHOWN) return `${ROWS_SHOWN} of ${found().length} services, the worst first`;
     if (found().length > 0) return 'The services that agents have found';
     return search() ? 'No service matches.' : 'No agent has found a service, such as PostgreSQL, Redis or nginx.';

@@ -25,7 +25,7 @@ export function createCoverage(fleet: Fleet) {
     services: createMemo(() => coverageOf(fleet.hosts, dismissals(), activeAlerts())),
     isLoading: (): boolean => stored.loadedMs() === null && stored.error() === null,
     /** Why the list is incomplete; '' if it is not. */
-    lacking: (): string => fleet.problem() ?? fleet.answered()?.lacking ?? '',
+    lacking: (): string => ((list = fleet.list()) => ('reason' in list ? list.reason : ''))(),
     async dismiss(chosen: readonly Covered[], dismissed: boolean): Promise<void> {
       const services = chosen.map(({ host, name, port }) => ({ host, name, port }));
       await request('POST /api/v1/services/dismissals', { body: { services, dismissed } });

@@ -72,7 +72,7 @@ const ObjectProblems = (props: { texts: readonly string[] }) => (
 );
 
 function Nothing(props: { isDropped: boolean }) {
-  const fleet = createFleet(() => []);
+  const fleet = createFleet();
   const found = createMemo(() => coverageOf(fleet.hosts));
   return (
     <section class="card empty">
@@ -83,7 +83,7 @@ function Nothing(props: { isDropped: boolean }) {
           them.
         </p>
       </Show>
-      <Show when={!props.isDropped && fleet.isLoaded() && found().length === 0}>
+      <Show when={!props.isDropped && fleet.list().state === 'fresh' && found().length === 0}>
         <p class="muted">
           Targets that send their samples by remote write or OTLP are under{' '}
           <a href={link('/targets?kind=target')}>All sources</a>. To scrape those of a Prometheus, give an agent its

@@ -15,6 +15,18 @@ export const WINDOWS = [
   [7 * 86_400, '7 d'],
   [30 * 86_400, '30 d'],
 ] as const;
+export const FUNCTIONS = [
+  ['avg', 'Mean'],
+  ['max', 'Maximum'],
+  ['min', 'Minimum'],
+  ['p50', 'Median'],
+  ['p95', '95th percentile'],
+  ['p99', '99th percentile'],
+  ['last', 'Latest'],
+  ['stddev', 'Standard deviation'],
+  ['rate', 'Rate per second'],
+  ['increase', 'Increase'],
+] as const;
 const SUBJECTS = [
   ['hosts', 'Hosts'],
   ['programs', 'Programs'],

@@ -1,15 +1,20 @@
 // The programs or workloads that use the most CPU or memory in the fleet.
-import { createEffect, createMemo, createSignal, Index, on, onCleanup, Show } from 'solid-js';
+import { createMemo, Index, Show } from 'solid-js';
+import { lastValue } from '../../answers/answer.ts';
+import { Answered } from '../../answers/answered.tsx';
+import { createAnswer } from '../../answers/read.ts';
 import { link, query, setQuery } from '../../frame/address.ts';
 import { ExploreLink } from '../../panels/explore-link.tsx';
 import { programValues, workloadValues } from '../../panels/fleet-queries.ts';
-import { type Json, messageOf, request } from '../../parts/api.ts';
+import { type Json, request } from '../../parts/api.ts';
 import { count } from '../../parts/format.ts';
+import { troubleOf, TroublePill } from '../../parts/host-state.tsx';
 import { MomentChooser } from '../../parts/moment-chooser.tsx';
 import { Notice } from '../../parts/problem.tsx';
 import { Segmented } from '../../parts/segmented.tsx';
+import { createHostStates } from '../../store/fleet.ts';
 import { hostName } from '../../store/host.ts';
-import { moment, rangeUntil } from '../../store/moment.ts';
+import { LONG_PATIENCE_MS, moment, rangeUntil } from '../../store/moment.ts';
 import { amountOf, type Resource, RESOURCES, workloadName } from '../../store/programs.ts';
 import {
   chosenCount,
@@ -34,7 +39,8 @@ const GROUPINGS = [
   ['true', 'Total'],
   ['workloads', 'Workloads'],
 ] as const;
-const REFRESH_MIN_MS = 3_000;
+const REFRESH_MIN_MS = 5_000;
+const PAST_REFRESH_MS = 10 * 60_000;
 
 type Program = Json<'Programs'>['programs'][number];
 type Answer = Json<'Programs'> & { readonly by: Resource; readonly hasWorkloads: boolean };
@@ -76,38 +82,29 @@ export function TopPrograms() {
   const by = createMemo((): Resource => (query('programs') === 'memory' ? 'memory' : 'cpu'));
   const total = createMemo(() => GROUPINGS.find(([value]) => value === query('total'))?.[0] ?? 'false');
   const [window, k, until] = [createMemo(chosenWindow), createMemo(chosenCount), createMemo(moment)];
-  /** The old answer stays, with its own unit, until the new one arrives. */
-  const [answer, setAnswer] = createSignal<Answer | null>(null);
-  const [problem, setProblem] = createSignal('');
-  // The answer for one time must not stand for another.
-  createEffect(on(until, () => setAnswer(null)));
-  createEffect(() => {
-    const at = until();
-    const range = at === null ? { start: `-${window()}s` } : rangeUntil(at, window());
-    const grouping = total();
-    const sums = grouping === 'workloads' ? ({ workloads: 'true' } as const) : { total: grouping };
-    const asked = { by: by(), ...sums, ...range, k: String(k()), ...labelsParameter(chosenLabels()) };
-    const pauseMs = Math.max(REFRESH_MIN_MS, refreshMs(window()));
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    let isOutdated = false;
-    async function load(): Promise<void> {
-      const found = await request('GET /api/v1/programs', { query: asked }).catch(messageOf);
-      if (isOutdated) return;
-      setProblem(typeof found === 'string' ? found : '');
-      setAnswer(typeof found === 'string' ? null : { ...found, by: asked.by, hasWorkloads: grouping === 'workloads' });
-      if (at === null || typeof found === 'string') timer = setTimeout(() => void load(), pauseMs);
-    }
-    void load();
-    onCleanup(() => {
-      isOutdated = true;
-      clearTimeout(timer);
-    });
+  const ranking = createAnswer({
+    name: 'top programs',
+    input() {
+      const at = until();
+      const range = at === null ? { start: `-${window()}s` } : rangeUntil(at, window());
+      const grouping = total();
+      const sums = grouping === 'workloads' ? ({ workloads: 'true' } as const) : { total: grouping };
+      return { by: by(), ...sums, ...range, k: String(k()), ...labelsParameter(chosenLabels()) };
+    },
+    // The old answer stays until the new one arrives, so it needs its own unit.
+    ask: async (asked, signal): Promise<Answer> => ({
+      ...(await request('GET /api/v1/programs', { query: asked, signal })),
+      by: asked.by,
+      hasWorkloads: 'workloads' in asked,
+    }),
+    everyMs: () => (until() === null ? Math.max(REFRESH_MIN_MS, refreshMs(window())) : PAST_REFRESH_MS),
+    patienceMs: LONG_PATIENCE_MS,
+    keepsPrevious: true,
   });
-  const notice = () =>
-    problem() ||
-    (answer()?.complete === false && `Some hosts are missing: ${answer()?.incompleteReason}`) ||
-    answer()?.estimateReason;
+  const answer = () => lastValue(ranking());
   const programs = () => answer()?.programs ?? [];
+  const states = createHostStates(() => (until() === null ? programs().map(({ hostId }) => hostId) : []));
+  const trouble = ({ hostId, hosts }: Program) => (hosts > 1 || until() !== null ? null : troubleOf(states(), hostId));
   const names = (program: Program) => namesOf(program, answer()?.hasWorkloads === true);
 
   return (
@@ -115,7 +112,7 @@ export function TopPrograms() {
       <div class="head">
         <h1>Top</h1>
         <SubjectChooser />
-        <Show when={answer()}>
+        <Show when={programs().length > 0 && answer()}>
           {(found) => <span class="muted">mean use on {count(found().hostsConsidered, 'host')}</span>}
         </Show>
         <Show when={programs().length > 0 && answer()}>
@@ -142,38 +139,42 @@ export function TopPrograms() {
       </div>
       <PastNotice />
       <LabelNotice />
-      <Notice text={notice()} />
-      <Show when={answer() === null && problem() === ''}>
-        <p class="muted">Waiting for the brokers …</p>
-      </Show>
-      <Show when={answer()?.programs.length === 0}>
-        <NoPrograms hasWorkloads={answer()?.hasWorkloads === true} />
-      </Show>
-      <Show when={programs().length > 0}>
-        <section class="card race of-programs">
-          <ol>
-            <Index each={programs()}>
-              {(program, at) => (
-                <li>
-                  <a class="lane" href={link(programsPath(program().hostId))}>
-                    <span class="rank">{at + 1}</span>
-                    <b title={names(program()).join(' ')}>
-                      {names(program())[0]} <span class="muted small">{names(program())[1]}</span>
-                    </b>
-                    <span class="where" title={`The most on ${hostName(program().hostId)}`}>
-                      {program().hosts > 1 ? count(program().hosts, 'host') : hostName(program().hostId)}
-                    </span>
-                    <span class="track">
-                      <i style={{ transform: `scaleX(${(program().value ?? 0) / (programs()[0]?.value ?? 1)})` }} />
-                    </span>
-                    <span class="figure">{amountOf(answer()?.by ?? 'cpu', program().value ?? 0)}</span>
-                  </a>
-                </li>
-              )}
-            </Index>
-          </ol>
-        </section>
-      </Show>
+      <Notice text={answer()?.estimateReason} />
+      <Answered
+        answer={ranking()}
+        what="the programs"
+        isNone={(found) => found.programs.length === 0}
+        none={<NoPrograms hasWorkloads={total() === 'workloads'} />}
+      >
+        {() => (
+          <section class="card race of-programs">
+            <ol>
+              <Index each={programs()}>
+                {(program, at) => (
+                  <li data-old={trouble(program()) !== null}>
+                    <a class="lane" href={link(programsPath(program().hostId))}>
+                      <span class="rank">{at + 1}</span>
+                      <span class="who">
+                        <b title={names(program()).join(' ')}>
+                          {names(program())[0]} <span class="muted small">{names(program())[1]}</span>
+                        </b>
+                        <TroublePill trouble={trouble(program())} />
+                      </span>
+                      <span class="where" title={`The most on ${hostName(program().hostId)}`}>
+                        {program().hosts > 1 ? count(program().hosts, 'host') : hostName(program().hostId)}
+                      </span>
+                      <span class="track">
+                        <i style={{ transform: `scaleX(${(program().value ?? 0) / (programs()[0]?.value ?? 1)})` }} />
+                      </span>
+                      <span class="figure">{amountOf(answer()?.by ?? 'cpu', program().value ?? 0)}</span>
+                    </a>
+                  </li>
+                )}
+              </Index>
+            </ol>
+          </section>
+        )}
+      </Answered>
     </>
   );
 }

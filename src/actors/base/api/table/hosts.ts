@@ -23,7 +23,10 @@ export const hosts = {
     summary: 'Lists the hosts.',
     at: 'both',
     access: 'viewer',
-    query: { since: { about: 'The `cursor` of an earlier answer.' } },
+    query: {
+      since: { about: 'The `cursor` of an earlier answer.' },
+      hosts: { about: 'Lists only these ids, with commas. The answer has no `cursor`.' },
+    },
     answer: 'HostList',
   },
   'GET /api/v1/hosts/{id}': { summary: 'Returns one host.', at: 'both', access: 'viewer', params, answer: 'Host' },

@@ -92,7 +92,7 @@ export function ThingList(props: {
   const atFirst = () => Math.max(SHOWN_AT_FIRST, all().filter(isBroken).length);
   return (
     <Show when={all().length > 0 || props.nothing}>
-      <section class="card panel things" aria-label={props.title}>
+      <section class="card panel things" aria-label={props.title} data-answer={props.host.states.answer().state}>
         <header>
           <h2>{props.title}</h2>
           <span class="muted small">{props.about}</span>

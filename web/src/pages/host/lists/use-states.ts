@@ -1,6 +1,7 @@
 // The states of a host's parts at the end of the visible range. The tabs need them for their marks, so they are always loaded.
 import { type Accessor, createMemo } from 'solid-js';
-import type { TimeView } from '../../../charts/time-view.ts';
+import { type Answer, fresh } from '../../../answers/answer.ts';
+import { type Range, type TimeView, visibleEnd } from '../../../charts/time-view.ts';
 import { isForeign } from '../../../store/agent-series.ts';
 import { PROGRAM_METRICS } from '../../../store/programs.ts';
 import { type HostMetrics, LISTED } from '../metric-list.ts';
@@ -11,19 +12,25 @@ import { scriptsOf } from './scripts.ts';
 import { kernelStatesOf, linksOf, stuckProgramsOf } from './system.ts';
 import { unitsOf } from './units.ts';
 
+const NO_LISTS = fresh([]);
+const PATIENCE_MS = 5_000;
+
 /** Requests the last values of about a minute, which is the longest interval of an agent. */
 function useLast(hostId: string, view: TimeView, isWanted: Accessor<boolean>, metrics: readonly string[]) {
-  // The link in a message may end in the future.
-  const end = () => Math.min(view.range()[1], view.end());
-  const { answer, problem } = useStepped({ range: () => [end() - 10, end()] }, isWanted, (range) =>
-    askLast(hostId, metrics.join(), range),
-  );
-  const values = (): LastValue[] => (answer() ?? []).filter((one) => !isForeign(one) && Number.isFinite(one.value));
-  return { values, problem };
+  const lastSeconds = {
+    range: (): Range => [visibleEnd(view) - 10, visibleEnd(view)],
+    isLive: createMemo(() => view.isLive() || view.end() < view.range()[1]),
+  };
+  const last = useStepped(lastSeconds, (range) => askLast(hostId, metrics.join(), range), {
+    isWanted,
+    patienceMs: PATIENCE_MS,
+  });
+  const values = (): LastValue[] => (last.value() ?? []).filter((one) => !isForeign(one) && Number.isFinite(one.value));
+  return { values, answer: (): Answer<unknown> => (isWanted() ? last.answer() : NO_LISTS) };
 }
 
 export function useStates(hostId: string, view: TimeView, metrics: Accessor<HostMetrics | null>) {
-  const { values, problem } = useLast(hostId, view, () => metrics()?.hasLists === true, LISTED);
+  const { values, answer } = useLast(hostId, view, () => metrics()?.hasLists === true, LISTED);
   const things = createMemo(() => {
     const all = values();
     return {
@@ -39,5 +46,5 @@ export function useStates(hostId: string, view: TimeView, metrics: Accessor<Host
     };
   });
   const usePrograms = () => useLast(hostId, view, () => true, Object.values(PROGRAM_METRICS)).values;
-  return { values, things, problem, usePrograms };
+  return { values, things, answer, usePrograms };
 }

@@ -1,7 +1,6 @@
 // The programs of a host in the visible range: from its live rows, or from steps that the brokers have added up.
 import type { Labels } from '../../../../../src/core/data/model/labels.ts';
 import type { Line } from '../../../charts/line-chart.tsx';
-import { request } from '../../../parts/api.ts';
 import type { Table } from '../../../store/host-rows.ts';
 import { sum } from '../../../store/points.ts';
 import {
@@ -12,7 +11,7 @@ import {
   PROGRAM_NAME,
   type Resource,
 } from '../../../store/programs.ts';
-import type { PastRange } from '../past.ts';
+import { askSeries, type PastRange } from '../past.ts';
 
 /** The values are NaN where the program is not in the host's list. */
 export interface Program extends Readonly<Record<Resource, readonly number[]>> {
@@ -70,9 +69,9 @@ export interface PastPrograms extends ProgramTable {
 export async function askPrograms(hosts: string, range: PastRange): Promise<PastPrograms> {
   const { start, end } = range;
   const query = { metric: METRICS.join(), hosts, by: 'series', start: `${start * 1000}`, end: `${end * 1000 - 1}` };
-  const all = await request('GET /api/v1/aggregate', { query: { ...query, fn: 'count' } });
-  const step = range.step * Math.max(1, Math.ceil((all.series.length * (end - start)) / range.step / VALUES_MAX));
-  const { series } = await request('GET /api/v1/aggregate', { query: { ...query, fn: 'sum', step: `${step}s` } });
+  const all = await askSeries({ ...query, fn: 'count' });
+  const step = range.step * Math.max(1, Math.ceil((all.length * (end - start)) / range.step / VALUES_MAX));
+  const series = await askSeries({ ...query, fn: 'sum', step: `${step}s` });
   const rest = series.find(({ group }) => keyOf(group) === OTHER_KEY);
   const rowOf = new Map(rest?.timestamps.map((time, row) => [time, row]));
   const parts = series.map(({ group, timestamps, values: sums }): Part => {

@@ -1,6 +1,7 @@
 // The programs of a host: their CPU and memory as stacks, and a table of the moment under the cursor.
 import { createMemo, createSignal, For, Index, Show } from 'solid-js';
 import './programs.css';
+import { noteOf } from '../../../answers/answered.tsx';
 import { LineChart } from '../../../charts/line-chart.tsx';
 import type { TimeView } from '../../../charts/time-view.ts';
 import { byteScale, decimal, type ValueScale } from '../../../charts/value-scale.ts';
@@ -33,15 +34,15 @@ export function Programs(props: {
 }) {
   const { source, view } = props;
   const isPast = createMemo(() => source.isPast(view.range()));
-  const past = useStepped(view, isPast, (range) => askPrograms(props.hostId, range), 1);
+  const past = useStepped(view, (range) => askPrograms(props.hostId, range), { isWanted: isPast, leastStep: 1 });
   const table = createMemo((): ProgramTable => {
     source.version();
-    return isPast() ? (past.answer() ?? NO_PROGRAMS) : programsIn(source.rows.between(...view.range()));
+    return isPast() ? (past.value() ?? NO_PROGRAMS) : programsIn(source.rows.between(...view.range()));
   });
-  const loaded = () => (isPast() ? past.answer()?.asked : undefined);
+  const loaded = () => (isPast() ? past.value()?.asked : undefined);
   const cpu = createMemo((before: ProgramLine[]) => stackOf(table(), 'cpu', before), []);
   const memory = createMemo((before: ProgramLine[]) => stackOf(table(), 'memory', [...cpu(), ...before]), []);
-  const problem = () => (isPast() ? past.problem() : '');
+  const problem = () => (isPast() ? noteOf(past.answer(), 'the programs') : '');
   function explore(resource: Resource): PanelSpec {
     const step = loaded()?.step ?? 0;
     const write = queryWriter({ hostId: props.hostId, times: table().times, columns: [], step });
@@ -55,7 +56,7 @@ export function Programs(props: {
   }
   return (
     <Show when={table().programs.length > 0 || problem()}>
-      <section class="programs">
+      <section class="programs" data-answer={isPast() ? past.answer().state : undefined}>
         <Show when={problem()}>
           <p class="notice">{problem()}</p>
         </Show>
@@ -127,7 +128,7 @@ function Moment(props: { table: ProgramTable; step: number | undefined; view: Ti
       <header>
         <h2>{when()}</h2>
         <span class="muted small">
-          {row() < 0 ? 'The host reported nothing.' : 'Point at a chart to see another time.'}
+          {row() < 0 ? 'There are no rows of this time.' : 'Point at a chart to see another time.'}
         </span>
       </header>
       <div class="rows">

@@ -56,7 +56,10 @@ function Charts({ host, service }: { host: ShownHost; service: ServiceFacts }) {
         <h2>{service.title}</h2>
       </header>
       <div class="metric-charts">
-        <For each={charts()} fallback={<p class="muted">It has no figures in this time range.</p>}>
+        <For
+          each={charts()}
+          fallback={<p class="muted">{host.isKnown() && 'It has no figures in this time range.'}</p>}
+        >
           {(chart) => (
             <Panel
               title={chart.title}
