@@ -1,6 +1,8 @@
 // The annotations of some hosts in a range and shortly before it, such as upgrades and deploys.
-import { createResource, For, Show } from 'solid-js';
-import { request } from '../parts/api.ts';
+import { For, Show } from 'solid-js';
+import { lastValue } from '../answers/answer.ts';
+import { AnswerNote } from '../answers/answered.tsx';
+import { createRouteAnswer } from '../answers/read.ts';
 import { hostName } from '../store/host.ts';
 
 const BEFORE_MS = 15 * 60_000;
@@ -12,18 +14,19 @@ export function RecentChanges(props: {
   hosts: readonly string[];
   timeText: (ms: number) => string;
 }) {
-  const [answer] = createResource(
-    () => JSON.stringify([props.range, props.hosts]),
-    () => {
+  const answer = createRouteAnswer('GET /api/v1/annotations', {
+    call() {
       const [start, end] = props.range;
-      const query = { start: `${start - BEFORE_MS}`, end: `${end}`, hosts: props.hosts.join(), limit: `${LISTED_MAX}` };
-      // The comparison beside it reports a failure of the brokers.
-      return request('GET /api/v1/annotations', { query }).catch(() => undefined);
+      return {
+        query: { start: `${start - BEFORE_MS}`, end: `${end}`, hosts: props.hosts.join(), limit: `${LISTED_MAX}` },
+      };
     },
-  );
-  const annotations = () => (answer.loading ? [] : (answer.latest?.annotations ?? []));
+    // The list is incomplete whenever it has reached its limit.
+    doubt: () => undefined,
+  });
+  const annotations = () => lastValue(answer())?.annotations ?? [];
   return (
-    <Show when={annotations().length > 0}>
+    <Show when={annotations().length > 0} fallback={<AnswerNote answer={answer()} what="the upgrades and deploys" />}>
       <ul class="recent-changes" aria-label="Annotations">
         <For each={annotations()}>
           {({ atMs, text, hosts }) => (
@@ -33,7 +36,7 @@ export function RecentChanges(props: {
             </li>
           )}
         </For>
-        <Show when={answer.latest?.complete === false}>
+        <Show when={lastValue(answer())?.complete === false}>
           <li class="muted">The charts show more.</li>
         </Show>
       </ul>

@@ -1,10 +1,12 @@
 // The buttons "What changed?", with its answer, and "Logs", for any page with a `TimeView`. They appear when the charts are held or zoomed,
 // at the lower edge of the window, in reach from every chart. The address has the range (time-view.ts), and `explain=1` while it is open.
-import { createEffect, createMemo, createResource, createSignal, For, Show } from 'solid-js';
+import { createEffect, createSignal, For, Show } from 'solid-js';
 import { logSearch } from '../../../src/core/base/limits/log-search.ts';
+import { Answered } from '../answers/answered.tsx';
+import { createRouteAnswer } from '../answers/read.ts';
 import type { TimeView } from '../charts/time-view.ts';
 import { go, query, setQuery } from '../frame/address.ts';
-import { type Json, messageOf, request } from '../parts/api.ts';
+import type { Json } from '../parts/api.ts';
 import { count, dayAndTime, day, timeOfDay } from '../parts/format.ts';
 import { Notice } from '../parts/problem.tsx';
 import { may } from '../store/session.ts';
@@ -12,9 +14,8 @@ import { ChangeList } from './change-list.tsx';
 import { RecentChanges } from './recent-changes.tsx';
 import './explain.css';
 
-type Outcome = { readonly answer?: Json<'Explanation'>; readonly problem?: string };
-
 const SERIES = 30;
+const PATIENCE_MS = 30_000;
 /** A change with a lower score is within the usual spread. */
 const SHOWN_SCORE = 1;
 /** Proxies accept addresses of about 8,000 characters. */
@@ -80,67 +81,53 @@ function Answer(props: {
   metric: string;
   onClose: () => void;
 }) {
-  const asked = createMemo(() => JSON.stringify([...props.range, props.hosts]));
   const isTooMany = () => encodeURIComponent(props.hosts.join()).length > HOSTS_LENGTH_MAX;
-  const [outcome, { refetch }] = createResource(asked, (): Promise<Outcome> => {
-    const [start, end] = props.range;
-    const hosts = isTooMany() ? '' : props.hosts.join();
-    const parameters = { start: String(start), end: String(end), hosts, metric: props.metric, k: String(SERIES) };
-    return request('GET /api/v1/explain', { query: parameters }).then(
-      (answer) => ({ answer }),
-      (error: unknown) => ({ problem: messageOf(error) }),
-    );
+  const outcome = createRouteAnswer('GET /api/v1/explain', {
+    call() {
+      const [start, end] = props.range;
+      const hosts = isTooMany() ? '' : props.hosts.join();
+      return { query: { start: String(start), end: String(end), hosts, metric: props.metric, k: String(SERIES) } };
+    },
+    patienceMs: PATIENCE_MS,
   });
-  const current = (): Outcome => (outcome.loading ? {} : (outcome.latest ?? {}));
   const isOneHost = () => props.hosts.length === 1 && !/[*?]/.test(props.hosts.join());
   return (
-    <section class="card changes" aria-label="Changes" aria-busy={outcome.loading}>
+    <section class="card changes" aria-label="Changes" aria-busy={outcome().state === 'loading'}>
       <header>
         <h2>Changes from {rangeText(...props.range)}</h2>
         <button type="button" class="plain" onClick={() => props.onClose()}>
           Close
         </button>
       </header>
-      <div class="answer">
+      <div class="comparison">
         <Show when={isTooMany()}>
           <p class="notice" role="status">
             These are the changes of all hosts, because {count(props.hosts.length, 'host')} are too many to name.
           </p>
         </Show>
         <RecentChanges range={props.range} hosts={isTooMany() ? [] : props.hosts} timeText={momentText} />
-        <Show when={outcome.loading}>
-          <p class="muted">Comparing …</p>
-        </Show>
-        <Show when={current().problem}>
-          {(problem) => (
-            <p class="notice" data-tone="bad" role="alert">
-              {problem()}{' '}
-              <button type="button" onClick={() => void refetch()}>
-                Try again
-              </button>
-            </p>
+        <Answered answer={outcome()} what="the changes" loading={<p class="muted">Comparing …</p>}>
+          {(value, isFresh) => (
+            <Show when={value()} keyed>
+              {(answer) => <Ranking answer={answer} showsHosts={!isOneHost()} isFresh={isFresh()} />}
+            </Show>
           )}
-        </Show>
-        <Show when={current().answer} keyed>
-          {(answer) => <Ranking answer={answer} showsHosts={!isOneHost()} />}
-        </Show>
+        </Answered>
       </div>
     </section>
   );
 }
 
-function Ranking(props: { answer: Json<'Explanation'>; showsHosts: boolean }) {
-  const { changes, seriesCompared, beforeMs, startMs, incompleteReason, warnings = [] } = props.answer;
+function Ranking(props: { answer: Json<'Explanation'>; showsHosts: boolean; isFresh: boolean }) {
+  const { changes, seriesCompared, beforeMs, startMs, warnings = [] } = props.answer;
   const [showsAll, setShowsAll] = createSignal(false);
   const notable = changes.filter((change) => change.notable);
   const moved = changes.filter(({ score }) => score >= SHOWN_SCORE);
   const shown = () => (showsAll() || notable.length === 0 ? moved : notable);
   return (
     <>
-      <For each={[...(incompleteReason === undefined ? [] : [`Incomplete: ${incompleteReason}`]), ...warnings]}>
-        {(text) => <Notice text={text} />}
-      </For>
-      <Show when={notable.length === 0}>
+      <For each={warnings}>{(text) => <Notice text={text} />}</For>
+      <Show when={notable.length === 0 && props.isFresh}>
         <p>
           {seriesCompared === 0 ? 'No series has samples both in this range and before it.' : 'Nothing stands out.'}
         </p>

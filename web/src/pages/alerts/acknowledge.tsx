@@ -1,8 +1,10 @@
 // The button that acknowledges one alert or many. It stays after it was pressed, so that the focus does: for one alert, it then writes a note.
 import { createMemo, createSignal, Show } from 'solid-js';
-import { messageOf, request } from '../../parts/api.ts';
+import { createChange } from '../../answers/change.ts';
+import { problemOf } from '../../answers/words.ts';
+import { request } from '../../parts/api.ts';
 import { Field, FormDialog } from '../../parts/form-dialog.tsx';
-import { type Alert, reloadAlerts } from '../../store/alerts.ts';
+import type { Alert } from '../../store/alerts.ts';
 import { may } from '../../store/session.ts';
 import './alert-parts.css';
 
@@ -17,7 +19,7 @@ async function acknowledgeAll(ids: readonly string[], onProgress: (left: number)
   const send = ([id = '', ...also]: readonly string[]): Promise<string[]> =>
     request('POST /api/v1/alerts/acknowledge', { body: { id, ...(also.length > 0 && { also }) } }).then(
       () => [],
-      (error) => [messageOf(error)],
+      (error) => [problemOf(error)],
     );
   for (const left = [...ids]; left.length > 0; ) {
     onProgress(left.length);
@@ -32,7 +34,6 @@ function NoteDialog(props: { alert: Alert; onClose: () => void }) {
   const [note, setNote] = createSignal(props.alert.acknowledged?.note ?? '');
   async function save(): Promise<[]> {
     await request('POST /api/v1/alerts/acknowledge', { body: { id: props.alert.id, note: note() } });
-    await reloadAlerts();
     return [];
   }
   return (
@@ -54,21 +55,21 @@ export function Acknowledge(props: { alerts: readonly Alert[]; all?: boolean }) 
     const [only, other] = props.alerts;
     return !props.all && other === undefined && only?.acknowledged && only.state !== 'ended' ? only : undefined;
   };
-  const isIdle = () => left() > 0 || (waiting().length === 0 && taken() === undefined);
+  const acknowledging = createChange(async (ids: readonly string[]) => {
+    const [problem, ...others] = await acknowledgeAll(ids, setLeft).finally(() => setLeft(0));
+    if (problem === undefined) return;
+    throw new Error(ids.length === 1 ? problem : `${others.length + 1} of ${ids.length} alerts are left. ${problem}`);
+  });
+  const isIdle = () => acknowledging.isUnderWay() || (waiting().length === 0 && taken() === undefined);
   async function press(): Promise<void> {
     if (isIdle()) return;
     if (taken()) return void setWriting(true);
     const ids = waiting().map(({ id }) => id);
     if (props.all && !confirm(`Acknowledge ${ids.length} alerts?`)) return;
     setPressed(true);
-    const problems = await acknowledgeAll(ids, setLeft);
-    await reloadAlerts();
-    setLeft(0);
+    await acknowledging.run(ids);
     // A notice at the top of the page may be off the screen, and the user would rely on the acknowledgement.
-    if (problems.length > 0)
-      alert(
-        `${ids.length === 1 ? 'The alert' : `${problems.length} of ${ids.length} alerts`} could not be acknowledged: ${problems[0]}`,
-      );
+    if (acknowledging.problem() !== null) alert(`Not acknowledged. ${acknowledging.problem()}`);
   }
   function label(): string {
     if (left() > 1) return `${left()} left …`;
@@ -84,6 +85,7 @@ export function Acknowledge(props: { alerts: readonly Alert[]; all?: boolean }) 
         data-done={waiting().length === 0}
         title={waiting().length > 0 ? 'Stops escalations and reminders until the alert ends' : undefined}
         aria-disabled={isIdle()}
+        aria-busy={acknowledging.isUnderWay()}
         onClick={() => void press()}
       >
         {label()}

@@ -1,12 +1,14 @@
 // The tab "Active". Messages link to it: `rule=NAME` shows only the alerts of a rule, and `alert=ID` leads to the page of one.
-import { createEffect, createMemo, createResource, For, Show } from 'solid-js';
+import { createEffect, createMemo, For, Show } from 'solid-js';
 import { createStore } from 'solid-js/store';
 import { groupBy } from '../../../../src/core/base/collections.ts';
 import { rankOf } from '../../../../src/core/base/severity.ts';
+import { freshValue, lastValue } from '../../answers/answer.ts';
+import { Answered } from '../../answers/answered.tsx';
+import { createRouteAnswer } from '../../answers/read.ts';
 import { go, link, query } from '../../frame/address.ts';
-import { request } from '../../parts/api.ts';
 import { count, inOrder } from '../../parts/format.ts';
-import { activeAlerts, type Alert, isComplete, isLoaded } from '../../store/alerts.ts';
+import { activeAlerts, type Alert, alertsAnswer } from '../../store/alerts.ts';
 import { Acknowledge } from './acknowledge.tsx';
 import { alertAddress } from './alert-address.ts';
 import { isAboutCheck, searchText, shownState, subjectPath } from './alert-facts.ts';
@@ -18,22 +20,18 @@ const ORDER = ['firing', 'held', 'acknowledged', 'recovering', 'pending', 'silen
 const GROUPED_FROM = 3;
 const ROWS = 50;
 const ROWS_OF_GROUP = 20;
+const CHECKS_EVERY_MS = 60_000;
 
 type Similar = [Alert, ...Alert[]];
 
 /** Says what an alert is one of, and finds the title of its check. Sites and jobs have the same rule, but not the same urgency. */
 function createSubjects() {
-  const names = createMemo(() =>
-    activeAlerts()
-      .flatMap((alert) => (isAboutCheck(alert) ? alert.hostId : []))
-      .sort()
-      .join(),
-  );
-  const [answer] = createResource(
-    () => names() || undefined,
-    () => request('GET /api/v1/checks').catch(() => undefined),
-  );
-  const checks = createMemo(() => new Map(answer.latest?.checks.map((check) => [check.name, check])));
+  const isNeeded = createMemo(() => activeAlerts().some(isAboutCheck));
+  const answer = createRouteAnswer('GET /api/v1/checks', {
+    call: () => (isNeeded() ? {} : null),
+    everyMs: CHECKS_EVERY_MS,
+  });
+  const checks = createMemo(() => new Map(lastValue(answer())?.checks.map((check) => [check.name, check])));
   const checkOf = (alert: Alert) => (isAboutCheck(alert) ? checks().get(alert.hostId) : undefined);
   function nounOf(alert: Alert): string {
     const check = checkOf(alert);
@@ -82,30 +80,22 @@ function Members(props: { alerts: readonly Alert[] }) {
   );
 }
 
-const Calm = (props: { rules: number }) => (
-  <section class="card empty">
-    <Show
-      when={isComplete()}
-      fallback={
-        <p class="muted">
-          {isLoaded()
-            ? 'No alert is known, but the brokers are catching up or have no leader.'
-            : 'Asking the brokers …'}
-        </p>
-      }
-    >
+function Calm(props: { data: AlertsData }) {
+  const rules = () => freshValue(props.data.answers.rules())?.rules.filter(({ rule, idle }) => !rule.off && !idle);
+  return (
+    <section class="card empty">
       <span class="all-well" aria-hidden="true">
         ✓
       </span>
       <h2>No alert is firing</h2>
       <p class="muted">
-        <Show when={props.rules > 0}>
-          <a href={link('/alerts?tab=rules')}>{count(props.rules, 'rule is', 'rules are')} on.</a>
+        <Show when={rules()?.length}>
+          {(total) => <a href={link('/alerts?tab=rules')}>{count(total(), 'rule is', 'rules are')} on.</a>}
         </Show>
       </p>
-    </Show>
-  </section>
-);
+    </section>
+  );
+}
 
 export function Active(props: { data: AlertsData; search: () => string }) {
   createEffect(() => {
@@ -142,16 +132,17 @@ export function Active(props: { data: AlertsData; search: () => string }) {
     </Show>
   );
   return (
-    <>
-      <Show when={activeAlerts().length === 0}>
-        <Calm rules={props.data.rules().filter(({ rule, idle }) => !rule.off && !idle).length} />
-      </Show>
-      <Show when={activeAlerts().length > 0}>
+    <Answered
+      answer={alertsAnswer()}
+      what="the alerts"
+      isNone={({ alerts }) => alerts.length === 0}
+      none={<Calm data={props.data} />}
+    >
+      {() => (
         <section class="card alert-list">
           <header>
             <p>
               {countText(found()) || 'No active alert matches'}
-              <Show when={!isComplete()}> · Some may be missing: the brokers are catching up, or have no leader</Show>
               <Show when={found().length < activeAlerts().length}>
                 {' · '}
                 <a href={link('/alerts')}>Show all {activeAlerts().length}</a>
@@ -164,7 +155,7 @@ export function Active(props: { data: AlertsData; search: () => string }) {
           <For each={list.shown()}>{group}</For>
           <list.More />
         </section>
-      </Show>
-    </>
+      )}
+    </Answered>
   );
 }

@@ -50,3 +50,10 @@ export function subjectPath(alert: Alert): string {
   if (isAboutCheck(alert)) return checkPath(hostId);
   return hostId === 'cluster' || ruleNow?.metric.startsWith('vedette.broker.') ? '/cluster' : '';
 }
+
+/** The alert which says that messages do not reach this receiver. */
+export const failureOfReceiver = (name: string, alerts: readonly Alert[]): Alert | undefined =>
+  alerts.find(
+    ({ ruleNow, hostId, state }) =>
+      ruleNow?.metric === 'vedette.receiver.failing' && hostId === name && state !== 'recovering',
+  );

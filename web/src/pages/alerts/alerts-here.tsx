@@ -4,7 +4,7 @@ import { linkMark } from '../../../../src/core/alerts/messages/link-mark.ts';
 import { rankOf } from '../../../../src/core/base/severity.ts';
 import { link, query } from '../../frame/address.ts';
 import { count } from '../../parts/format.ts';
-import { type Alert, activeAlerts } from '../../store/alerts.ts';
+import { type Alert, activeAlerts, alertsAnswer } from '../../store/alerts.ts';
 import { Acknowledge } from './acknowledge.tsx';
 import { alertAddress } from './alert-address.ts';
 import { subjectPath } from './alert-facts.ts';
@@ -25,7 +25,7 @@ export function AlertsHere(props: { path: string }) {
   );
   return (
     <Show when={alerts().length > 0}>
-      <section class="card alerts-here" aria-label="Active alerts">
+      <section class="card alerts-here" aria-label="Active alerts" data-answer={alertsAnswer().state}>
         <For each={alerts().slice(0, SHOWN)}>
           {(alert) => (
             <div aria-current={isLinked(alert)}>

@@ -1,10 +1,11 @@
 // The page "Alerts": its tabs, and the notices that matter on all of them.
 import { createSignal, For, Match, Show, Switch } from 'solid-js';
 import './alerts.css';
+import { combine, freshValue } from '../../answers/answer.ts';
+import { AnswerNote } from '../../answers/answered.tsx';
 import { link, query, setQuery } from '../../frame/address.ts';
-import { Problem } from '../../parts/problem.tsx';
 import { RuleDialog, type RuleDraft } from '../../parts/rule-dialog.tsx';
-import { activeAlerts } from '../../store/alerts.ts';
+import { activeAlerts, alertsAnswer } from '../../store/alerts.ts';
 import { may } from '../../store/session.ts';
 import { Accepted } from './accepted.tsx';
 import { Active } from './active.tsx';
@@ -16,7 +17,7 @@ import { OnCall } from './on-call/on-call.tsx';
 import { Receivers } from './receivers/receivers.tsx';
 import { Rules } from './rules.tsx';
 import { endOf, untilText } from './silence-text.ts';
-import { Silences } from './silences.tsx';
+import { Silences } from './silences/silences.tsx';
 
 interface Tab {
   readonly id: string;
@@ -32,7 +33,7 @@ const TABS: readonly [Tab, ...Tab[]] = [
   { id: 'rules', label: 'Rules', find: 'Find a rule' },
   { id: 'silences', label: 'Silences', total: (data) => data.silences().length },
   { id: 'inhibitions', label: 'Inhibitions', total: (data) => data.inhibitions().filter((row) => !row.builtIn).length },
-  { id: 'receivers', label: 'Receivers', total: (data) => data.receivers()?.length },
+  { id: 'receivers', label: 'Receivers', total: (data) => data.receivers().length },
 ];
 
 const tab = (): Tab => TABS.find(({ id }) => id === query('tab')) ?? TABS[0];
@@ -40,25 +41,28 @@ const search = (): string => query('q') ?? '';
 const isAll = (names: readonly string[]) => names.length === 0 || names.includes('*');
 
 function Notices(props: { data: AlertsData }) {
+  const { rules, silences, receivers } = props.data.answers;
   const silencedUntil = () =>
     endOf(
       props.data
         .silences()
-        .filter(
-          ({ hosts, rules, labels, matchers, active }) =>
-            active && isAll(hosts) && isAll(rules) && !labels && !matchers,
-        ),
+        .filter((one) => one.active && isAll(one.hosts) && isAll(one.rules) && !one.labels && !one.matchers),
     );
   return (
     <>
-      <Problem text={props.data.problem()} />
+      <Show when={tab().id === 'active' && alertsAnswer().state === 'fresh'}>
+        <AnswerNote
+          answer={combine({ rules: rules(), silences: silences(), receivers: receivers() })}
+          what="the rules, silences and receivers"
+        />
+      </Show>
       <Show when={silencedUntil() > 0}>
         <p class="notice" data-tone="bad" role="status">
           All alerts are silenced: nobody is notified {untilText(silencedUntil())}.
         </p>
       </Show>
       <FailingRules rules={props.data.rules()} />
-      <Show when={props.data.receivers()?.every(({ kind }) => kind === 'heartbeat')}>
+      <Show when={freshValue(receivers())?.receivers.every(({ kind }) => kind === 'heartbeat')}>
         <p class="notice" role="status">
           Nobody is notified of alerts yet.{' '}
           <Show when={may('admin') && tab().id !== 'receivers'}>
@@ -129,15 +133,7 @@ export function Alerts() {
         </Match>
       </Switch>
       <Show when={draft()} keyed>
-        {(start) => (
-          <RuleDialog
-            start={start}
-            onClose={() => {
-              setDraft(null);
-              void data.load();
-            }}
-          />
-        )}
+        {(start) => <RuleDialog start={start} onClose={() => setDraft(null)} />}
       </Show>
     </div>
   );

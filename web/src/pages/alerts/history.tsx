@@ -1,7 +1,8 @@
 // The tab "History": the alerts that have ended.
-import { createMemo, For, Show } from 'solid-js';
+import { createMemo, For } from 'solid-js';
+import { Answered } from '../../answers/answered.tsx';
 import { count } from '../../parts/format.ts';
-import { isComplete, pastAlerts } from '../../store/alerts.ts';
+import { alertsAnswer, pastAlerts } from '../../store/alerts.ts';
 import { searchText } from './alert-facts.ts';
 import { AlertRow } from './alert-row.tsx';
 import { createPaging, findIn } from './long-list.tsx';
@@ -14,20 +15,24 @@ export function History(props: { search: () => string }) {
     SHOWN,
   );
   return (
-    <Show
-      when={pastAlerts().length > 0}
-      fallback={<p class="card empty muted">{isComplete() ? 'No alert has ended yet.' : 'Asking the brokers …'}</p>}
+    <Answered
+      answer={alertsAnswer()}
+      what="the alerts"
+      isNone={({ past }) => past.length === 0}
+      none={<p class="card empty muted">No alert has ended yet.</p>}
     >
-      <section class="card alert-list">
-        <header>
-          <p>The last {count(pastAlerts().length, 'alert')} that ended</p>
-          <span class="wide-only">Lasted</span>
-        </header>
-        <For each={list.shown()} fallback={<p class="empty muted">No alert matches.</p>}>
-          {(alert) => <AlertRow alert={alert} />}
-        </For>
-        <list.More />
-      </section>
-    </Show>
+      {() => (
+        <section class="card alert-list">
+          <header>
+            <p>The last {count(pastAlerts().length, 'alert')} that ended</p>
+            <span class="wide-only">Lasted</span>
+          </header>
+          <For each={list.shown()} fallback={<p class="empty muted">No alert matches.</p>}>
+            {(alert) => <AlertRow alert={alert} />}
+          </For>
+          <list.More />
+        </section>
+      )}
+    </Answered>
   );
 }

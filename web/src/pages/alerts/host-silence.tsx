@@ -2,32 +2,27 @@
 import { createSignal, For, Show } from 'solid-js';
 import { findLabel, type Labels, matchValues } from '../../../../src/core/data/model/labels.ts';
 import { compileGlob } from '../../../../src/core/data/model/names.ts';
+import { lastValue } from '../../answers/answer.ts';
+import { noteOf } from '../../answers/answered.tsx';
 import { link } from '../../frame/address.ts';
-import { messageOf, request } from '../../parts/api.ts';
 import { whenText } from '../../parts/format.ts';
 import { SilenceDialog } from '../../parts/silence-dialog.tsx';
-import { activeAlerts, reloadAlerts } from '../../store/alerts.ts';
+import { activeAlerts } from '../../store/alerts.ts';
 import { hostName } from '../../store/host.ts';
 import { may } from '../../store/session.ts';
-import { createLoader } from '../../parts/loader.ts';
-import { poll } from '../../parts/poll.ts';
-import type { Silence } from './alerts-data.ts';
+import { createSilences, type Silence } from './alerts-data.ts';
+import { SilenceButton } from './silences/end-silences.tsx';
 import { selectionText, untilText } from './silence-text.ts';
 
-const EVERY_MS = 5_000;
 /** A silence that begins within this time is announced. */
 const SOON_MS = 24 * 3_600_000;
 
 const matches = (glob: string, text: string): boolean => compileGlob(glob)(text);
 
 export function HostSilence(props: { hostId: string; labels: Labels }) {
-  const [silences, setSilences] = createSignal<readonly Silence[]>([]);
+  const answer = createSilences();
+  const silences = () => lastValue(answer())?.silences ?? [];
   const [isOpen, setOpen] = createSignal(false);
-  const { load } = createLoader(
-    () => request('GET /api/v1/silences'),
-    (answer) => setSilences(answer.silences),
-  );
-  poll(() => EVERY_MS, load);
 
   const hasLabel = (name: string) => findLabel(props.labels, name) !== undefined;
   const ofHost = ([name, glob]: [string, string]) => hasLabel(name) && matchValues(glob)(findLabel(props.labels, name));
@@ -63,12 +58,6 @@ export function HostSilence(props: { hostId: string; labels: Labels }) {
   /** Wider and weekly silences are ended on the page "Alerts". */
   const own = () => covering('all', true).filter(({ hosts, weekly }) => hosts.join() === props.hostId && !weekly);
 
-  async function end(): Promise<void> {
-    for (const { id } of own())
-      await request('DELETE /api/v1/silences/{id}', { params: { id } }).catch((error) => alert(messageOf(error)));
-    await Promise.all([load(), reloadAlerts()]);
-  }
-
   return (
     <>
       <For each={notes()}>
@@ -83,19 +72,18 @@ export function HostSilence(props: { hostId: string; labels: Labels }) {
           </a>
         )}
       </For>
+      <Show when={noteOf(answer(), 'the silences')}>
+        {(note) => (
+          <span class="pill" title={note()}>
+            silences unknown
+          </span>
+        )}
+      </Show>
       <Show when={may('operator')}>
-        <button type="button" onClick={() => (own().length > 0 ? void end() : setOpen(true))}>
-          {own().length > 0 ? 'End silence' : 'Silence'}
-        </button>
+        <SilenceButton own={own()} label="Silence" onSilence={() => setOpen(true)} />
       </Show>
       <Show when={isOpen()}>
-        <SilenceDialog
-          hosts={props.hostId}
-          onClose={() => {
-            setOpen(false);
-            void load();
-          }}
-        />
+        <SilenceDialog hosts={props.hostId} onClose={() => setOpen(false)} />
       </Show>
     </>
   );

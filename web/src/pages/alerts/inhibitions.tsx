@@ -1,6 +1,8 @@
 // The list of inhibitions, and the dialog for one of a user.
 import { createSignal, For, Show } from 'solid-js';
 import { createStore } from 'solid-js/store';
+import { Answered } from '../../answers/answered.tsx';
+import { createSaver } from '../../answers/save-document.ts';
 import { request } from '../../parts/api.ts';
 import { DeleteButton } from '../../parts/delete-button.tsx';
 import { Field, FormDialog, matchersIn, namesIn } from '../../parts/form-dialog.tsx';
@@ -9,31 +11,46 @@ import type { AlertsData, Inhibition } from './alerts-data.ts';
 
 const NEW: Inhibition = { name: '', version: 0, builtIn: false, source: [], target: [], equal: [] };
 
+const LABELS = {
+  source: '“While this alert fires”',
+  target: '“Hold back these”',
+  equal: '“If these labels are equal”',
+};
+
 /** Matchers in braces cannot be joined with others. */
 const textOf = (matchers: readonly string[]): string =>
   matchers.map((text) => text.replace(/^\s*\{(.*?),?\s*\}\s*$/s, '$1')).join(', ');
 
-function InhibitionDialog(props: { start: Inhibition; taken: readonly string[]; onClose: () => void }) {
+function InhibitionDialog(props: { start: Inhibition; onClose: () => void }) {
   const { name, version, source, target, equal } = props.start;
   const first = { name, source: textOf(source), target: textOf(target), equal: equal.join(', ') };
   const [form, setForm] = createStore({ ...first });
   const bound = (field: keyof typeof form) => ({ value: form[field], onInput: (text: string) => setForm(field, text) });
 
+  const saveAs = createSaver('an inhibition', (name) =>
+    request('GET /api/v1/alerts/inhibitions/{name}', { params: { name } }),
+  );
+
   async function save(): Promise<readonly string[]> {
     const params = { name: form.name.trim() };
-    if (version === 0 && props.taken.includes(params.name))
-      throw new Error(`There is already an inhibition ${params.name}. Choose another name.`);
     const body = {
-      version,
       source: form.source === first.source ? source : matchersIn(form.source),
       target: form.target === first.target ? target : matchersIn(form.target),
       equal: namesIn(form.equal),
     };
-    return (await request('PUT /api/v1/alerts/inhibitions/{name}', { params, body })).warnings;
+    const put = (expected: number) =>
+      request('PUT /api/v1/alerts/inhibitions/{name}', { params, body: { ...body, version: expected } });
+    return (await saveAs(params.name, version, put)).warnings;
   }
 
   return (
-    <FormDialog title={name || 'New inhibition'} action="Save inhibition" save={save} onClose={props.onClose}>
+    <FormDialog
+      title={name || 'New inhibition'}
+      action="Save inhibition"
+      save={save}
+      labels={LABELS}
+      onClose={props.onClose}
+    >
       <Show when={version === 0}>
         <Field label="Name" hint="behind-router" required {...bound('name')} />
       </Show>
@@ -73,46 +90,40 @@ export function Inhibitions(props: { data: AlertsData }) {
           </button>
         </Show>
       </header>
-      <For each={props.data.inhibitions()}>
-        {(row) => (
-          <div class="line">
-            <div class="line-name">
-              <Show when={may('admin') && !row.builtIn} fallback={row.name.replace('built-in:', '')}>
-                <button type="button" onClick={() => setDraft({ ...row })}>
-                  {row.name}
-                </button>
-              </Show>
-            </div>
-            <p class="words">
-              <Side of={row} side="source" /> <span class="muted">holds back</span> <Side of={row} side="target" />
-              <span class="muted">
-                {row.equal.length === 0 ? '' : ` · same ${row.equal.join(', ')}`}
-                {row.description === undefined ? '' : ` · ${row.description}`}
-              </span>
-            </p>
-            <Show when={!row.builtIn} fallback={<span class="pill">built in</span>}>
-              <DeleteButton
-                needs="admin"
-                label={`Delete the inhibition ${row.name}`}
-                onDelete={() =>
-                  props.data.change('DELETE /api/v1/alerts/inhibitions/{name}', { params: { name: row.name } })
-                }
-              />
-            </Show>
-          </div>
+      <Answered answer={props.data.answers.inhibitions()} what="the inhibitions">
+        {(list) => (
+          <For each={list().inhibitions}>
+            {(row) => (
+              <div class="line">
+                <div class="line-name">
+                  <Show when={may('admin') && !row.builtIn} fallback={row.name.replace('built-in:', '')}>
+                    <button type="button" onClick={() => setDraft({ ...row })}>
+                      {row.name}
+                    </button>
+                  </Show>
+                </div>
+                <p class="words">
+                  <Side of={row} side="source" /> <span class="muted">holds back</span> <Side of={row} side="target" />
+                  <span class="muted">
+                    {row.equal.length === 0 ? '' : ` · same ${row.equal.join(', ')}`}
+                    {row.description === undefined ? '' : ` · ${row.description}`}
+                  </span>
+                </p>
+                <Show when={!row.builtIn} fallback={<span class="pill">built in</span>}>
+                  <DeleteButton
+                    needs="admin"
+                    label={`Delete the inhibition ${row.name}`}
+                    question={`Delete the inhibition ${row.name}? The alerts that it holds back are then sent.`}
+                    onDelete={() => request('DELETE /api/v1/alerts/inhibitions/{name}', { params: { name: row.name } })}
+                  />
+                </Show>
+              </div>
+            )}
+          </For>
         )}
-      </For>
+      </Answered>
       <Show when={draft()} keyed>
-        {(start) => (
-          <InhibitionDialog
-            start={start}
-            taken={props.data.inhibitions().map(({ name }) => name)}
-            onClose={() => {
-              setDraft(null);
-              void props.data.load();
-            }}
-          />
-        )}
+        {(start) => <InhibitionDialog start={start} onClose={() => setDraft(null)} />}
       </Show>
     </section>
   );

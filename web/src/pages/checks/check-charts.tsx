@@ -3,13 +3,15 @@ import { createPageView, TimeControls } from '../../charts/time-controls.tsx';
 import { WhatChanged } from '../../explain/what-changed.tsx';
 import { Panel } from '../../panels/panel.tsx';
 
-export function CheckCharts(props: { name: string; every: string; timeout: string }) {
+export function CheckCharts(props: { name: string; every: string; timeout: string; createdMs: number }) {
   const view = createPageView();
   function series(metric: string): string {
     const selector = `${metric}{check=${JSON.stringify(props.name)}}`;
     const recent = `last_over_time(${selector}[2 * ${props.every} + ${props.timeout}])`;
     // PromQL looks back five minutes. That would leave gaps between rare runs, and go on with the line of a dead agent.
-    return /^(?:[5-9]m|\d\d+m|\d+[hd])$/.test(props.every) ? recent : `${selector} and ${recent}`;
+    const all = /^(?:[5-9]m|\d\d+m|\d+[hd])$/.test(props.every) ? recent : `${selector} and ${recent}`;
+    // Earlier samples are those of a deleted check with this name.
+    return `${all} and on () vector(time()) >= ${Math.floor(props.createdMs / 1000)}`;
   }
   return (
     <>

@@ -1,11 +1,10 @@
 // What an opened check shows: for a service, the result of each agent and charts; for a job, the command that it must run.
 // Both have their history.
-import { Index, lazy, onMount, Show } from 'solid-js';
+import { Index, type JSX, lazy, onMount, Show } from 'solid-js';
 import { hostPath, link } from '../../frame/address.ts';
 import { labelsText } from '../../parts/form-dialog.tsx';
 import { duration, spanText } from '../../parts/format.ts';
 import { hostName } from '../../store/host.ts';
-import { may } from '../../store/session.ts';
 import { CheckHistory } from './check-history.tsx';
 import { CertificateLeft, now, StateMark, timeText } from './check-row.tsx';
 import type { Check } from './checks-data.ts';
@@ -92,13 +91,8 @@ function Agents(props: { agents: Check['agents'] }) {
   );
 }
 
-export function CheckDetails(props: {
-  check: Check;
-  onEdit: () => void;
-  onDelete: () => void;
-  onPause: () => void;
-  onReplaceUrl: () => void;
-}) {
+/** @param props.children its buttons. */
+export function CheckDetails(props: { check: Check; children: JSX.Element }) {
   let place!: HTMLDivElement;
   onMount(() => place.parentElement?.scrollIntoView({ block: 'nearest' }));
   const isJob = () => props.check.url === '';
@@ -110,28 +104,21 @@ export function CheckDetails(props: {
           {isJob() ? jobText(props.check) : settingsText(props.check)}
           {relationsText(props.check)}
         </p>
-        <Show when={may('operator')}>
-          <button type="button" onClick={() => props.onPause()}>
-            {props.check.paused ? 'Resume' : 'Pause'}
-          </button>
-        </Show>
-        <Show when={may('admin')}>
-          <button type="button" onClick={() => props.onEdit()}>
-            Edit
-          </button>
-          <button type="button" onClick={() => props.onDelete()}>
-            Delete
-          </button>
-        </Show>
+        {props.children}
       </div>
-      <Show when={!isJob()} fallback={<JobCommand check={props.check} onReplace={props.onReplaceUrl} />}>
+      <Show when={!isJob()} fallback={<JobCommand check={props.check} />}>
         <Show when={props.check.agents.length > 0}>
           <Agents agents={props.check.agents} />
         </Show>
       </Show>
       <CheckHistory check={props.check} />
       <Show when={!isJob()}>
-        <CheckCharts name={props.check.name} every={props.check.every ?? ''} timeout={props.check.timeout ?? ''} />
+        <CheckCharts
+          name={props.check.name}
+          every={props.check.every ?? ''}
+          timeout={props.check.timeout ?? ''}
+          createdMs={props.check.createdMs ?? 0}
+        />
       </Show>
     </div>
   );

@@ -5,9 +5,9 @@ import { type Json, request } from '../../parts/api.ts';
 import { Checkbox } from '../../parts/checkbox.tsx';
 import { Field, FormDialog, labelsIn, labelsText, namesIn } from '../../parts/form-dialog.tsx';
 import { ManualLink } from '../../parts/manual-link.tsx';
-import { type Check, titleOf } from './checks-data.ts';
+import { type Check, createCheckSaver, titleOf } from './checks-data.ts';
 import { createJobForm } from './job.tsx';
-import { completeUrl, nameFor, titleFor } from '../../../../src/core/features/checks/guess.ts';
+import { calledAs, completeUrl, nameFor, titleFor } from '../../../../src/core/features/checks/guess.ts';
 
 /** It has a version if the check exists. */
 export type Draft = Partial<Check> & { readonly name: string };
@@ -56,6 +56,16 @@ const textsOf = ({ from = {}, expect = {}, headers = {}, ...start }: Draft) => (
     .join('\n'),
 });
 
+const LABELS = {
+  url: 'The URL',
+  heartbeat: 'The time between two calls',
+  cron: 'The schedule',
+  ca: 'The authority',
+  dependsOn: '“Depends on the checks”',
+  'expect.status': 'The expected status',
+  'expect.text': 'The expected text',
+  'expect.absent': 'The forbidden text',
+};
 const INSECURE_LABEL = 'Up even with an invalid certificate';
 
 function retriesIn(text: string): { retries?: number } {
@@ -101,53 +111,65 @@ function RelationFields(props: { isJob: boolean; taken: readonly string[]; host:
   );
 }
 
+const isHttp = (url: string): boolean => /^https?:/i.test(url);
+const hasText = (url: string): boolean => /^(?:https?|dns):/i.test(url);
+const hasTls = (url: string): boolean => /^(?:https?|tls|(?:smtp|imap|pop3)s?):/i.test(url);
+
+/** Hidden fields are left out. The brokers keep each secret that is sent as they show it. */
+function serviceIn(
+  form: ReturnType<typeof textsOf> & { insecure: boolean },
+  from: Check['from'] = {},
+): Json<'NewCheck'> {
+  const url = completeUrl(form.url);
+  return {
+    url,
+    ...(form.every.trim() !== '' && { every: form.every.trim() }),
+    ...(form.timeout.trim() !== '' && { timeout: form.timeout.trim() }),
+    ...retriesIn(form.retries.trim()),
+    from: form.from === labelsText(from) ? from : labelsIn(form.from),
+    expect: {
+      ...(isHttp(url) && { status: statusIn(form.status) }),
+      ...(hasText(url) && { text: form.text, absent: form.absent }),
+    },
+    ...(isHttp(url) && { method: form.method, body: form.body, headers: headersIn(form.headers) }),
+    ...(hasTls(url) && { ca: form.ca, insecure: form.insecure }),
+  };
+}
+
 export function CheckDialog(props: {
   start: Draft;
   taken: readonly string[];
   onSaved: (name: string) => void;
   onClose: () => void;
 }) {
-  const { version = 0, from = {}, ...start } = props.start;
+  const { version = 0, from, ...start } = props.start;
   const isJob = (start.heartbeat ?? start.cron) !== undefined;
+  // The name must stay the same for a second attempt, even if the first has taken it.
+  const { taken } = props;
+  const saveAs = createCheckSaver();
   const job = createJobForm(start);
   const first = textsOf(props.start);
   const [form, setForm] = createStore({ ...first, insecure: start.insecure === true });
   const bound = (name: keyof typeof first) => ({ value: form[name], onInput: (text: string) => setForm(name, text) });
   const url = () => completeUrl(form.url);
-  const isHttp = () => /^https?:/i.test(url());
-  const hasText = () => /^(?:https?|dns):/i.test(url());
-  const hasTls = () => /^(?:https?|tls|(?:smtp|imap|pop3)s?):/i.test(url());
-  const usualName = () => (isJob || form.url === '' ? '' : nameFor(url(), props.taken));
-  const usualTitle = () => (isJob || `${form.name}${form.title}`.trim() !== '' ? '' : titleFor(url(), usualName()));
-
-  /** Hidden fields are left out. The brokers keep each secret that is sent as they show it. */
-  const service = (): Json<'NewCheck'> => ({
-    url: url(),
-    ...(form.every.trim() !== '' && { every: form.every.trim() }),
-    ...(form.timeout.trim() !== '' && { timeout: form.timeout.trim() }),
-    ...retriesIn(form.retries.trim()),
-    from: form.from === first.from ? from : labelsIn(form.from),
-    expect: {
-      ...(isHttp() && { status: statusIn(form.status) }),
-      ...(hasText() && { text: form.text, absent: form.absent }),
-    },
-    ...(isHttp() && { method: form.method, body: form.body, headers: headersIn(form.headers) }),
-    ...(hasTls() && { ca: form.ca, insecure: form.insecure }),
-  });
+  const usualName = () => (isJob || form.url === '' ? '' : nameFor(url(), taken));
+  const called = () =>
+    form.name.trim() === ''
+      ? { name: usualName(), title: titleFor(url(), usualName()) }
+      : calledAs(form.name.trim(), taken);
 
   async function save(): Promise<readonly string[]> {
-    const name = form.name.trim() || usualName();
-    if (version === 0 && props.taken.includes(name))
-      throw new Error(`There is already a check ${name}. Choose another name.`);
+    const { name, title: usualTitle = '' } = called();
+    const title = form.title.trim() || usualTitle;
     const body = {
-      version,
-      ...(isJob ? job.body() : service()),
+      ...(isJob ? job.body() : serviceIn(form, from)),
       ...relationsIn(form),
-      ...(form.title.trim() !== '' && { title: form.title }),
-      ...(usualTitle() !== '' && { title: usualTitle() }),
+      ...(title && { title }),
       ...(start.paused && { paused: true }),
     };
-    const { warnings = [] } = await request('PUT /api/v1/checks/{name}', { params: { name }, body });
+    const { warnings = [] } = await saveAs(name, version, (expected) =>
+      request('PUT /api/v1/checks/{name}', { params: { name }, body: { ...body, version: expected } }),
+    );
     props.onSaved(name);
     return warnings;
   }
@@ -157,14 +179,20 @@ export function CheckDialog(props: {
       title={version > 0 ? titleOf(start) : isJob ? 'Watch a scheduled job' : 'New check'}
       action="Save check"
       save={save}
+      labels={LABELS}
       onClose={props.onClose}
     >
       {!isJob && <Field label="URL" hint="https://example.com/health" required {...bound('url')} />}
       <div class="pair">
         {version === 0 && (
-          <Field label="Name (permanent)" hint={isJob ? 'backup' : usualName()} required={isJob} {...bound('name')} />
+          <Field
+            label="Name (permanent)"
+            hint={isJob ? 'Nightly backup' : usualName()}
+            required={isJob}
+            {...bound('name')}
+          />
         )}
-        <Field label="Title" hint={usualTitle() || form.name || usualName()} {...bound('title')} />
+        <Field label="Title" hint={called().title || called().name} {...bound('title')} />
       </div>
       <Show when={!isJob} fallback={<job.Fields />}>
         <div class="pair">
@@ -173,23 +201,23 @@ export function CheckDialog(props: {
         </div>
         <Field label="Retries before a failure counts" hint="1" {...bound('retries')} />
         <Field label="Labels of the agents that run it" hint="any; or region=eu" {...bound('from')} />
-        <Show when={isHttp()}>
+        <Show when={isHttp(url())}>
           <div class="pair">
             <Field label="Method" hint={form.body === '' ? 'GET' : 'POST'} {...bound('method')} />
             <Field label="Expected status" hint="200-299" {...bound('status')} />
           </div>
         </Show>
-        <Show when={hasText()}>
+        <Show when={hasText(url())}>
           <div class="pair">
             <Field label="Expected text" hint="any" {...bound('text')} />
             <Field label="Forbidden text" hint="none" {...bound('absent')} />
           </div>
         </Show>
-        <Show when={isHttp()}>
+        <Show when={isHttp(url())}>
           <Lines label="Headers, one in each line" hint="Authorization: Bearer TOKEN" {...bound('headers')} />
           <Lines label="Body to send" hint="none" {...bound('body')} />
         </Show>
-        <Show when={hasTls()}>
+        <Show when={hasTls(url())}>
           <Lines label="Authority to trust, as PEM" hint="those of the agent's host" {...bound('ca')} />
           <Checkbox label={INSECURE_LABEL} value={form.insecure} onInput={(isOn) => setForm('insecure', isOn)} />
         </Show>

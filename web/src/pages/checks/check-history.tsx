@@ -1,12 +1,14 @@
 // The outages of an opened check, and the runs of a job.
 import { createEffect, createMemo, createSignal, Index, type JSX, on, Show } from 'solid-js';
 import { lengthText, outagesNote, runsNote } from '../../../../src/core/features/checks/history-words.ts';
-import { messageOf, request } from '../../parts/api.ts';
+import { lastValue } from '../../answers/answer.ts';
+import { AnswerNote } from '../../answers/answered.tsx';
+import { createRouteAnswer } from '../../answers/read.ts';
 import { dayAndSecond, dayAndTime, longDuration } from '../../parts/format.ts';
-import { createPolled } from '../../parts/polled.ts';
 import type { Check } from './checks-data.ts';
 
 const EVERY_MS = 30_000;
+const PATIENCE_MS = 15_000;
 const FIRST_ROWS = 5;
 
 function List<Row>(props: {
@@ -43,24 +45,26 @@ function List<Row>(props: {
 }
 
 export function CheckHistory(props: { check: Check }) {
-  const {
-    answer: history,
-    load,
-    error,
-  } = createPolled(
-    () => request('GET /api/v1/checks/{name}/history', { params: { name: props.check.name } }),
-    () => EVERY_MS,
-  );
+  const answer = createRouteAnswer('GET /api/v1/checks/{name}/history', {
+    call: () => ({ params: { name: props.check.name } }),
+    everyMs: EVERY_MS,
+    patienceMs: PATIENCE_MS,
+  });
+  const history = () => lastValue(answer());
+  const isFresh = () => answer().state === 'fresh';
   const news = createMemo(() => `${props.check.state} ${props.check.lastPingMs}`);
-  createEffect(on(news, () => void load(), { defer: true }));
+  createEffect(on(news, () => void answer.refresh(), { defer: true }));
   return (
-    <div class="check-history">
-      <Show when={error() !== null}>
-        <p class="notice">The history cannot be read: {messageOf(error())}.</p>
-      </Show>
+    <div class="check-history" data-answer={answer().state}>
+      <AnswerNote answer={answer()} what="the history" />
       <Show when={props.check.url === '' && history()}>
         {(known) => (
-          <List title="Runs" heads={['Ended', 'Duration', 'Result']} rows={known().runs} note={runsNote(known())}>
+          <List
+            title="Runs"
+            heads={['Ended', 'Duration', 'Result']}
+            rows={known().runs}
+            note={isFresh() ? runsNote(known()) : ''}
+          >
             {(run) => (
               <tr>
                 <td>{dayAndSecond(run().atMs)}</td>
@@ -79,7 +83,7 @@ export function CheckHistory(props: { check: Check }) {
             title="Outages"
             heads={['Began', 'Down for', 'Reason']}
             rows={known().outages}
-            note={outagesNote(known())}
+            note={isFresh() ? outagesNote(known()) : ''}
           >
             {(outage) => (
               <tr>

@@ -1,6 +1,7 @@
 // One line of the list: the state of a check and its reason, its response time, its certificate and its availability.
 import { createMemo, Index, Show } from 'solid-js';
 import { fixed, uptimeText } from '../../../../src/core/base/text/rounding.ts';
+import { type Answer, lastValue } from '../../answers/answer.ts';
 import { count, dayAndTime, duration, shortDuration, spanText } from '../../parts/format.ts';
 import { browserNow } from '../../parts/now.ts';
 import { serverNow } from '../../stream/connection.ts';
@@ -55,15 +56,16 @@ export function CertificateLeft(props: { endMs: number | null; renewal: Check['r
   );
 }
 
-function Strip(props: { name: string; label: string; steps: number; answer: Availability | null }) {
-  const own = createMemo(() => props.answer?.checks.find(({ name }) => name === props.name));
-  const beginOf = (at: number) => (props.answer?.startMs ?? 0) + at * (props.answer?.stepMs ?? 0);
+function Strip(props: { name: string; label: string; steps: number; answer: Answer<Availability> }) {
+  const all = () => lastValue(props.answer);
+  const own = createMemo(() => all()?.checks.find(({ name }) => name === props.name));
+  const beginOf = (at: number) => (all()?.startMs ?? 0) + at * (all()?.stepMs ?? 0);
   const toneOf = (share: number | null) =>
     share === null ? '' : share === 1 ? 'ok' : share < BAD_SHARE ? 'bad' : 'warn';
   const up = () => own()?.up ?? null;
   const known = () => (up() === null ? 1 : (own()?.known ?? 1));
   return (
-    <div class="uptime">
+    <div class="uptime" data-answer={props.answer.state}>
       <div class="uptime-steps" aria-hidden="true">
         <Index each={own()?.steps ?? Array<null>(props.steps).fill(null)}>
           {(share, at) => (
@@ -90,8 +92,8 @@ function Strip(props: { name: string; label: string; steps: number; answer: Avai
 
 export function CheckRow(props: {
   check: Check;
-  day: Availability | null;
-  month: Availability | null;
+  day: Answer<Availability>;
+  month: Answer<Availability>;
   isOpen: boolean;
   onToggle: () => void;
 }) {

@@ -1,10 +1,8 @@
-// The checks with their states, and their availability over a day and a month.
-import { createSignal } from 'solid-js';
-import { createStore, reconcile } from 'solid-js/store';
-import { type Json, messageOf, request } from '../../parts/api.ts';
-import { timeOfDay } from '../../parts/format.ts';
-import { createLoader } from '../../parts/loader.ts';
-import { poll } from '../../parts/poll.ts';
+// The checks with their states, their availability over a day and a month, and the status pages.
+import { lastValue } from '../../answers/answer.ts';
+import { createRouteAnswer } from '../../answers/read.ts';
+import { createSaver } from '../../answers/save-document.ts';
+import { type Json, request } from '../../parts/api.ts';
 
 export type Check = Json<'Check'>;
 export type Availability = Json<'Availability'>;
@@ -14,51 +12,33 @@ export const titleOf = ({ title, name }: Pick<Check, 'title' | 'name'>): string 
 /** For each request: the time between two, and how much each check adds to it. */
 const PACES = { list: [2_000, 20], day: [10_000, 100], month: [10_000, 1_000] } as const;
 
+const PAGES_EVERY_MS = 10_000;
+/** The availability of a month is read from files. */
+const PATIENCE_MS = 15_000;
+
+const paceOf = (what: keyof typeof PACES) => (last: { readonly checks: readonly unknown[] } | undefined) =>
+  PACES[what][0] + (last?.checks.length ?? 0) * PACES[what][1];
+
 export function createChecksData() {
-  // Keeps the objects that have not changed, so that their buttons keep the focus.
-  const [store, setStore] = createStore<{ checks: readonly Check[] }>({ checks: [] });
-  const [incomplete, setIncomplete] = createSignal('');
-  const { load, error, loadedMs } = createLoader(
-    () => request('GET /api/v1/checks'),
-    ({ checks, incompleteReason = '' }) => {
-      setStore('checks', reconcile(checks, { key: 'name' }));
-      setIncomplete(incompleteReason && `The checks and their states may be old: ${incompleteReason}.`);
-    },
-  );
-
-  function failure(): string {
-    if (error() === null) return '';
-    const asOf = loadedMs();
-    const shown = asOf === null ? '' : ` These are their states as of ${timeOfDay(asOf)}.`;
-    return `The checks cannot be read: ${messageOf(error())}.${shown}`;
-  }
-
-  const paceOf = (what: keyof typeof PACES) => () => PACES[what][0] + store.checks.length * PACES[what][1];
-
-  function follow(over: 'day' | 'month') {
-    const [answer, setAnswer] = createSignal<Availability | null>(null);
-    const shares = createLoader(() => request('GET /api/v1/availability', { query: { over } }), setAnswer);
-    function problem(): string {
-      if (shares.error() !== null) return `The availability cannot be read: ${messageOf(shares.error())}.`;
-      const reason = answer()?.incompleteReason;
-      return reason ? `The availability is incomplete: ${reason}.` : '';
-    }
-    poll(() => (problem() === '' ? paceOf(over)() : PACES[over][0]), shares.load);
-    return { answer, problem };
-  }
-
-  poll(paceOf('list'), load);
-  const [day, month] = [follow('day'), follow('month')];
+  const list = createRouteAnswer('GET /api/v1/checks', { everyMs: paceOf('list'), rowKey: 'name' });
+  const checks = () => lastValue(list())?.checks ?? [];
+  const follow = (over: 'day' | 'month') =>
+    createRouteAnswer('GET /api/v1/availability', {
+      call: () => ({ query: { over } }),
+      everyMs: paceOf(over),
+      patienceMs: PATIENCE_MS,
+    });
   return {
-    checks: () => store.checks,
-    names: () => store.checks.map(({ name }) => name),
-    isLoaded: () => loadedMs() !== null,
-    isOld: () => failure() !== '',
-    problem: () => failure() || incomplete() || day.problem() || month.problem(),
-    day: day.answer,
-    month: month.answer,
-    load,
+    list,
+    checks,
+    names: () => checks().map(({ name }) => name),
+    day: follow('day'),
+    month: follow('month'),
+    pages: createRouteAnswer('GET /api/v1/status-pages', { everyMs: PAGES_EVERY_MS }),
   };
 }
+
+export const createCheckSaver = () =>
+  createSaver('a check', (name) => request('GET /api/v1/checks/{name}', { params: { name } }));
 
 export type ChecksData = ReturnType<typeof createChecksData>;

@@ -1,19 +1,22 @@
 // The page "Checks": a field that adds a check, and the list of checks. `?check=NAME` opens one.
 import { createComputed, createMemo, createSignal, For, on, Show } from 'solid-js';
+import { combine } from '../../answers/answer.ts';
+import { Answered, AnswerNote } from '../../answers/answered.tsx';
+import { createChange } from '../../answers/change.ts';
 import { query, setQuery } from '../../frame/address.ts';
-import { messageOf, request } from '../../parts/api.ts';
+import { request } from '../../parts/api.ts';
 import { labelsText } from '../../parts/form-dialog.tsx';
 import { inOrder } from '../../parts/format.ts';
 import { ManualLink } from '../../parts/manual-link.tsx';
-import { Problem } from '../../parts/problem.tsx';
 import { may } from '../../store/session.ts';
 import { checkPath } from '../alerts/alert-facts.ts';
 import { AlertsHere } from '../alerts/alerts-here.tsx';
 import { createLongList } from '../alerts/long-list.tsx';
+import { CheckActions } from './check-actions.tsx';
 import { CheckDetails } from './check-details.tsx';
 import { CheckDialog, type Draft } from './check-dialog.tsx';
 import { CheckRow, groupOf, GROUPS } from './check-row.tsx';
-import { type Check, type ChecksData, createChecksData, titleOf } from './checks-data.ts';
+import { type Check, type ChecksData, createChecksData, createCheckSaver, titleOf } from './checks-data.ts';
 import { StatusPages } from './status-pages/status-pages.tsx';
 import './checks.css';
 import { completeUrl, nameFor, titleFor } from '../../../../src/core/features/checks/guess.ts';
@@ -43,37 +46,40 @@ function keepFocus(order: () => unknown): void {
 
 function AddForm(props: { data: ChecksData; onMore: (draft: Draft) => void }) {
   const [typed, setTyped] = createSignal('');
-  const [problem, setProblem] = createSignal('');
-  const [isSaving, setSaving] = createSignal(false);
+  /** The text that the last attempt was for. */
+  const [tried, setTried] = createSignal<string | null>(null);
+  const saveAs = createCheckSaver();
   const url = () => (typed().trim() === '' ? '' : completeUrl(typed()));
   const name = () => (url() === '' ? '' : nameFor(url(), props.data.names()));
   const title = () => titleFor(url(), name());
 
-  async function add(event: SubmitEvent): Promise<void> {
-    event.preventDefault();
-    if (isSaving()) return;
-    const same = props.data.checks().find((check) => check.url.replace(/\/$/, '') === url().replace(/\/$/, ''));
-    if (same !== undefined) {
-      setProblem(`${titleOf(same)} checks this already. To add a second check of it, press “Options”.`);
-      return show(same.name);
-    }
-    setSaving(true);
-    try {
-      // With version 0, a new check never replaces one that has the same name.
-      const params = { name: name() };
-      const body = { url: url(), version: 0, ...(title() !== '' && { title: title() }) };
-      await request('PUT /api/v1/checks/{name}', { params, body });
-      setTyped('');
+  const adding = createChange(
+    async (_: void, { isRepeat }): Promise<void> => {
+      const wasTried = isRepeat && tried() === typed();
+      setTried(typed());
+      const same = props.data.checks().find((check) => check.url.replace(/\/$/, '') === url().replace(/\/$/, ''));
+      const params = { name: same?.name ?? name() };
+      const body = { url: url(), ...(title() !== '' && { title: title() }) };
+      if (same === undefined)
+        await saveAs(params.name, 0, (version) =>
+          request('PUT /api/v1/checks/{name}', { params, body: { ...body, version } }),
+        );
       show(params.name);
-    } catch (error) {
-      setProblem(messageOf(error));
-    }
-    await props.data.load();
-    setSaving(false);
+      if (same !== undefined && !wasTried)
+        throw new Error(`${titleOf(same)} checks this already. To add a second check of it, press “Options”.`);
+      setTyped('');
+    },
+    { url: 'The address' },
+  );
+  const problem = () => tried() === typed() && adding.problem();
+
+  function add(event: SubmitEvent): void {
+    event.preventDefault();
+    void adding.run();
   }
 
   return (
-    <form class="add-check" onSubmit={(event) => void add(event)}>
+    <form class="add-check" onSubmit={add}>
       <input
         required
         aria-label="URL to check"
@@ -83,12 +89,9 @@ function AddForm(props: { data: ChecksData; onMore: (draft: Draft) => void }) {
         autocapitalize="off"
         spellcheck={false}
         value={typed()}
-        onInput={(event) => {
-          setTyped(event.currentTarget.value);
-          setProblem('');
-        }}
+        onInput={(event) => setTyped(event.currentTarget.value)}
       />
-      <button type="submit" class="primary">
+      <button type="submit" class="primary" aria-busy={adding.isUnderWay()}>
         Add check
       </button>
       <button
@@ -96,7 +99,6 @@ function AddForm(props: { data: ChecksData; onMore: (draft: Draft) => void }) {
         onClick={() => {
           props.onMore({ url: url(), name: '' });
           setTyped('');
-          setProblem('');
         }}
       >
         Options
@@ -115,29 +117,23 @@ function AddForm(props: { data: ChecksData; onMore: (draft: Draft) => void }) {
   );
 }
 
-function createChanges(data: ChecksData) {
-  const [problem, setProblem] = createSignal('');
-  function follow(change: Promise<unknown>): void {
-    setProblem('');
-    void change.catch((error: unknown) => setProblem(messageOf(error))).then(data.load);
-  }
-  return {
-    problem,
-    remove: ({ name, title }: Check) =>
-      confirm(`Delete the check ${title ?? name}?`) &&
-      follow(request('DELETE /api/v1/checks/{name}', { params: { name } }).then(() => show(null))),
-    pause: ({ name, paused }: Check) =>
-      follow(request(`POST /api/v1/checks/{name}/${paused ? 'resume' : 'pause'}`, { params: { name } })),
-    replaceUrl: ({ name, title }: Check) =>
-      confirm(`Replace the URL of ${title ?? name}? The old one stops working.`) &&
-      follow(request('POST /api/v1/checks/{name}/ping-url', { params: { name } })),
-  };
-}
+const NoChecks = () => (
+  <div class="card empty">
+    <h2>Nothing is checked yet</h2>
+    <Show when={may('admin')} fallback={<p class="muted">An admin can watch sites and scheduled jobs.</p>}>
+      <p class="muted">
+        Enter the address of a web site above. An alert fires when it is down, or its certificate expires soon.
+      </p>
+      <p class="muted">
+        With “Watch a scheduled job”, an alert fires when a backup or a cron job does not finish in time.
+      </p>
+    </Show>
+  </div>
+);
 
 export function Checks() {
   const data = createChecksData();
   const [draft, setDraft] = createSignal<Draft | null>(null);
-  const { problem, remove, pause, replaceUrl } = createChanges(data);
   const checks = createMemo(() => data.checks().toSorted(worstFirst));
   const list = createLongList(checks, searchedText, SHOWN);
   keepFocus(checks);
@@ -159,7 +155,7 @@ export function Checks() {
     <>
       <div class="head">
         <h1>Checks</h1>
-        <span class="muted">{counted()}</span>
+        <span class="muted">{data.list().state === 'fresh' && counted()}</span>
         <div class="controls">
           <ManualLink page="checks" />
           <Show when={checks().length > FEW || list.search() !== ''}>
@@ -176,73 +172,50 @@ export function Checks() {
       <Show when={may('admin')}>
         <AddForm data={data} onMore={setDraft} />
       </Show>
-      <Problem text={problem() || data.problem()} />
-      <Show
-        when={checks().length > 0}
-        fallback={
-          <div class="card empty">
-            <Show when={data.isLoaded()} fallback={<p class="muted">Asking the brokers …</p>}>
-              <h2>Nothing is checked yet</h2>
-              <Show when={may('admin')} fallback={<p class="muted">An admin can watch sites and scheduled jobs.</p>}>
-                <p class="muted">
-                  Enter the address of a web site above. An alert fires when it is down, or its certificate expires
-                  soon.
-                </p>
-                <p class="muted">
-                  With “Watch a scheduled job”, an alert fires when a backup or a cron job does not finish in time.
-                </p>
-              </Show>
-            </Show>
-          </div>
-        }
-      >
-        <div class="card check-list" data-old={data.isOld()}>
-          <div class="check-row muted small wide-only" aria-hidden="true">
-            <span>Check</span>
-            <span class="number">Response</span>
-            <span class="number">Certificate</span>
-            <span>Last 24 hours</span>
-            <span>Last 30 days</span>
-          </div>
-          <For each={shown()} fallback={<p class="empty muted">No check matches.</p>}>
-            {(check) => (
-              <section data-check={check.name} data-state={check.state}>
-                <CheckRow
-                  check={check}
-                  day={data.day()}
-                  month={data.month()}
-                  isOpen={opened() === check}
-                  onToggle={() => show(opened() === check ? null : check.name)}
-                />
-                <Show when={opened() === check}>
-                  <CheckDetails
-                    check={check}
-                    // A copy, because the page keeps reloading the check.
-                    onEdit={() => setDraft({ ...check })}
-                    onDelete={() => remove(check)}
-                    onPause={() => pause(check)}
-                    onReplaceUrl={() => replaceUrl(check)}
-                  />
-                </Show>
-              </section>
-            )}
-          </For>
-          <list.More />
-        </div>
+      <Show when={data.list().state === 'fresh' && checks().length > 0}>
+        <AnswerNote answer={combine({ day: data.day(), month: data.month() })} what="the availability" />
       </Show>
-      <StatusPages checks={data.checks()} />
-      <Show when={draft()} keyed>
-        {(start) => (
-          <CheckDialog
-            start={start}
-            taken={data.names()}
-            onSaved={show}
-            onClose={() => {
-              setDraft(null);
-              void data.load();
-            }}
-          />
+      <Answered answer={data.list()} what="the checks" isNone={() => checks().length === 0} none={<NoChecks />}>
+        {() => (
+          <div class="card check-list">
+            <div class="check-row muted small wide-only" aria-hidden="true">
+              <span>Check</span>
+              <span class="number">Response</span>
+              <span class="number">Certificate</span>
+              <span>Last 24 hours</span>
+              <span>Last 30 days</span>
+            </div>
+            <For each={shown()} fallback={<p class="empty muted">No check matches.</p>}>
+              {(check) => (
+                <section data-check={check.name} data-state={check.state}>
+                  <CheckRow
+                    check={check}
+                    day={data.day()}
+                    month={data.month()}
+                    isOpen={opened() === check}
+                    onToggle={() => show(opened() === check ? null : check.name)}
+                  />
+                  <Show when={opened() === check}>
+                    <CheckDetails check={check}>
+                      <CheckActions
+                        check={check}
+                        data={data}
+                        // A copy, because the page keeps reloading the check.
+                        onEdit={() => setDraft({ ...check })}
+                        onDeleted={() => show(null)}
+                      />
+                    </CheckDetails>
+                  </Show>
+                </section>
+              )}
+            </For>
+            <list.More />
+          </div>
         )}
+      </Answered>
+      <StatusPages data={data} />
+      <Show when={draft()} keyed>
+        {(start) => <CheckDialog start={start} taken={data.names()} onSaved={show} onClose={() => setDraft(null)} />}
       </Show>
     </>
   );

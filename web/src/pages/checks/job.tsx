@@ -2,13 +2,14 @@
 import { INSTALLED_AUTHORITY, JOB_CURL } from '../../../../src/core/features/checks/job-command.ts';
 import { Show } from 'solid-js';
 import { createStore } from 'solid-js/store';
+import { ChangeButton } from '../../answers/change-button.tsx';
 import { dashboardUrl } from '../../frame/address.ts';
-import type { Json } from '../../parts/api.ts';
+import { type Json, request } from '../../parts/api.ts';
 import { CopyCommand } from '../../parts/copy-command.tsx';
 import { Field } from '../../parts/form-dialog.tsx';
 import { dayAndTime } from '../../parts/format.ts';
 import { isOwnAuthority, ownToken } from '../../store/session.ts';
-import type { Check } from './checks-data.ts';
+import { type Check, titleOf } from './checks-data.ts';
 
 export const jobText = ({ dueMs, pingUrl }: Check): string =>
   (dueMs === undefined ? '' : `A call is due by ${dayAndTime(dueMs)}. `) +
@@ -33,7 +34,7 @@ function TokenCommand(props: { name: string }) {
   );
 }
 
-export function JobCommand(props: { check: Check; onReplace: () => void }) {
+export function JobCommand(props: { check: Check }) {
   // Behind a proxy, the browser knows the address better than the server does.
   const url = () => `${dashboardUrl}/ping/${props.check.name}/${props.check.pingUrl?.split('/').at(-1)}`;
   return (
@@ -41,9 +42,12 @@ export function JobCommand(props: { check: Check; onReplace: () => void }) {
       <CopyCommand text={`${curl()} -o /dev/null ${url()}/$?`} />
       <div class="check-settings">
         <p class="muted small">The URL is a secret: whoever has it can report for this job.{authorityNote()}</p>
-        <button type="button" onClick={() => props.onReplace()}>
+        <ChangeButton
+          confirm={() => confirm(`Replace the URL of ${titleOf(props.check)}? The old one stops working.`)}
+          send={() => request('POST /api/v1/checks/{name}/ping-url', { params: { name: props.check.name } })}
+        >
           Replace URL
-        </button>
+        </ChangeButton>
       </div>
     </Show>
   );

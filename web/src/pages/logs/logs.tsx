@@ -1,13 +1,14 @@
 // The page "Logs". The address has the search, with the parameters of GET /api/v1/logs.
-import { createMemo, createSignal, For, Match, Show, Switch } from 'solid-js';
+import { createMemo, createSignal, For, Show } from 'solid-js';
 import { PRIORITIES } from '../../../../src/core/host/log-search/priorities.ts';
+import { type Answer, freshValue, lastValue } from '../../answers/answer.ts';
+import { Answered } from '../../answers/answered.tsx';
 import { query, setQuery } from '../../frame/address.ts';
 import { count, dayAndSecond } from '../../parts/format.ts';
 import { Segmented } from '../../parts/segmented.tsx';
 import { may, ownToken } from '../../store/session.ts';
 import { findLines, type FoundLines, type Line } from './found-lines.ts';
 import { LineList } from './line-list.tsx';
-import { Problem } from '../../parts/problem.tsx';
 import './logs.css';
 
 const FIELDS = [
@@ -110,7 +111,7 @@ function Search() {
       return { ...search, follow: isFollowing() ? 'start' : '' };
     }),
   );
-  const lines = () => found().lines ?? [];
+  const lines = () => freshValue(found())?.lines;
   const range = () => (query('to') === null ? (RANGES.find(([value]) => value === from())?.[0] ?? null) : null);
   const rangeText = () => `${from() === '' ? 'the hour' : momentText(from())} to ${momentText(query('to') ?? 'now')}`;
   return (
@@ -118,7 +119,7 @@ function Search() {
       <div class="head">
         <h1>Logs</h1>
         <span class="muted" role="status">
-          {[found().lines && count(lines().length, 'line'), range() === null && rangeText()].filter(Boolean).join(', ')}
+          {[lines() && count(lines()?.length ?? 0, 'line'), range() === null && rangeText()].filter(Boolean).join(', ')}
         </span>
         <div class="controls">
           <Segmented
@@ -146,43 +147,45 @@ function Search() {
   );
 }
 
-export function Found(props: { found: FoundLines; isFollowing: boolean; onEarlier: (toMs: number) => void }) {
-  const lines = () => props.found.lines ?? [];
+export function Found(props: { found: Answer<FoundLines>; isFollowing: boolean; onEarlier: (toMs: number) => void }) {
+  const warnings = () => lastValue(props.found)?.warnings ?? [];
+  const NoLines = () => (
+    <div class="card empty">
+      <h2>{props.isFollowing && warnings().length === 0 ? 'Waiting for lines' : 'No lines found'}</h2>
+      <p class="muted">An agent searches only the units and containers that its flag --logs allows.</p>
+      <Show when={warnings().some((warning) => warning.includes('no --logs'))}>
+        <code>sudo vedette install agent --logs '*'</code>
+      </Show>
+    </div>
+  );
   return (
     <>
-      <Problem tone="bad" text={props.found.problem} />
-      <Show when={props.found.warnings.length > 0}>
+      <Show when={warnings().length > 0}>
         <ul class="notice log-warnings" aria-live="polite">
-          <For each={props.found.warnings}>{(warning) => <li>{warning}</li>}</For>
+          <For each={warnings()}>{(warning) => <li>{warning}</li>}</For>
         </ul>
       </Show>
-      <Switch>
-        <Match when={lines().length > 0}>
+      <Answered
+        answer={props.found}
+        what="the log lines"
+        isNone={({ lines }) => lines.length === 0}
+        none={<NoLines />}
+        loading={<p class="muted">Searching …</p>}
+      >
+        {(found) => (
           <LineList
-            lines={lines()}
+            lines={found().lines}
             text={query('text') ?? ''}
             before={
-              props.found.hasMore && (
-                <button type="button" onClick={() => props.onEarlier(earlierEndOf(lines()))}>
+              found().hasMore && (
+                <button type="button" onClick={() => props.onEarlier(earlierEndOf(found().lines))}>
                   Show earlier lines
                 </button>
               )
             }
           />
-        </Match>
-        <Match when={props.found.lines !== null}>
-          <div class="card empty">
-            <h2>{props.isFollowing && props.found.warnings.length === 0 ? 'Waiting for lines' : 'No lines found'}</h2>
-            <p class="muted">An agent searches only the units and containers that its flag --logs allows.</p>
-            <Show when={props.found.warnings.some((warning) => warning.includes('no --logs'))}>
-              <code>sudo vedette install agent --logs '*'</code>
-            </Show>
-          </div>
-        </Match>
-        <Match when={props.found.problem === ''}>
-          <p class="muted">Searching …</p>
-        </Match>
-      </Switch>
+        )}
+      </Answered>
     </>
   );
 }

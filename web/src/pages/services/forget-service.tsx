@@ -1,10 +1,19 @@
 // The button that makes an agent forget a service that was removed on purpose.
 import { createSignal, Show } from 'solid-js';
 import type { ServiceId } from '../../../../src/core/host/services/coverage.ts';
-import { request } from '../../parts/api.ts';
+import type { Attempt } from '../../answers/change.ts';
+import { ApiError, request } from '../../parts/api.ts';
 import { FormDialog } from '../../parts/form-dialog.tsx';
 import { hostName } from '../../store/host.ts';
 import { may } from '../../store/session.ts';
+
+async function forget(body: ServiceId, { isRepeat }: Attempt): Promise<[]> {
+  await request('POST /api/v1/services/forget', { body }).catch((error: unknown) => {
+    // The service is no longer listed if the earlier attempt has worked.
+    if (!(isRepeat && error instanceof ApiError && error.field === 'name')) throw error;
+  });
+  return [];
+}
 
 export function ForgetService(props: ServiceId) {
   const [chosen, setChosen] = createSignal<ServiceId | null>(null);
@@ -18,7 +27,7 @@ export function ForgetService(props: ServiceId) {
           <FormDialog
             title={`Forget ${body.name} ${body.port || ''} on ${hostName(body.host)}?`}
             action="Forget"
-            save={() => request('POST /api/v1/services/forget', { body }).then(() => [])}
+            save={(attempt) => forget(body, attempt)}
             onClose={() => setChosen(null)}
           >
             <p>

@@ -7,8 +7,8 @@ import {
   namesOfServices,
   WATCH_WORDS,
 } from '../../../../src/core/host/services/coverage.ts';
+import { createChange } from '../../answers/change.ts';
 import { link } from '../../frame/address.ts';
-import { messageOf } from '../../parts/api.ts';
 import { CopyCommand } from '../../parts/copy-command.tsx';
 import { FormDialog } from '../../parts/form-dialog.tsx';
 import { count } from '../../parts/format.ts';
@@ -18,7 +18,12 @@ import { SERVICES_PATH } from '../overview/watched.ts';
 import type { CoverageData } from './coverage-data.ts';
 import './services.css';
 
-function Entry(props: { gap: Gap; action: 'Dismiss…' | 'Undo'; act: (services: readonly Covered[]) => void }) {
+function Entry(props: {
+  gap: Gap;
+  action: 'Dismiss…' | 'Undo';
+  act: (services: readonly Covered[]) => void;
+  isBusy: boolean;
+}) {
   const names = createMemo(() => namesOfServices(props.gap.services));
   const act = () => props.act(props.gap.services);
   return (
@@ -27,7 +32,7 @@ function Entry(props: { gap: Gap; action: 'Dismiss…' | 'Undo'; act: (services:
         <b>{names()}</b> <span class="muted">{props.gap.reason}</span>
       </p>
       <Show when={may('operator')}>
-        <button type="button" aria-label={`${props.action} ${names()}`} onClick={act}>
+        <button type="button" aria-label={`${props.action} ${names()}`} aria-busy={props.isBusy} onClick={act}>
           {props.action}
         </button>
       </Show>
@@ -40,14 +45,9 @@ function Entry(props: { gap: Gap; action: 'Dismiss…' | 'Undo'; act: (services:
 export function Gaps(props: { data: CoverageData; services: readonly Covered[]; most: number; isBrief?: boolean }) {
   // The dialog keeps the services of the click, so that it dismisses none that is found meanwhile.
   const [chosen, setChosen] = createSignal<readonly Covered[] | null>(null);
-  const [problem, setProblem] = createSignal<string | null>(null);
   const open = createMemo(() => gapsOf(props.services));
   const dismissed = createMemo(() => (props.isBrief ? [] : gapsOf(props.services, true)));
-  const undo = (services: readonly Covered[]) =>
-    void props.data
-      .dismiss(services, false)
-      .then(() => null, messageOf)
-      .then(setProblem);
+  const undo = createChange((services: readonly Covered[]) => props.data.dismiss(services, false));
 
   const Part = (part: { title: string; gaps: readonly Gap[]; isOpen?: boolean; isDismissed?: boolean }) => (
     <Show when={part.gaps.length > 0 && !props.data.isLoading()}>
@@ -60,7 +60,8 @@ export function Gaps(props: { data: CoverageData; services: readonly Covered[]; 
             <Entry
               gap={gap()}
               action={part.isDismissed ? 'Undo' : 'Dismiss…'}
-              act={part.isDismissed ? undo : setChosen}
+              act={part.isDismissed ? undo.run : setChosen}
+              isBusy={undo.isUnderWay()}
             />
           )}
         </Index>
@@ -82,7 +83,7 @@ export function Gaps(props: { data: CoverageData; services: readonly Covered[]; 
         isOpen={!props.isBrief}
       />
       <Part title="Dismissed" gaps={dismissed()} isDismissed />
-      <Problem text={problem()} />
+      <Problem text={undo.problem()} />
       <Show when={chosen()} keyed>
         {(services) => (
           <FormDialog

@@ -1,10 +1,18 @@
 // The dialogs that edit the two ways of single sign-on.
 import { createSignal, For } from 'solid-js';
 import { parseRole, PERSON_ROLES, type Roles, rolesIn } from '../../../../src/core/features/sign-on/roles.ts';
+import { createSaver } from '../../answers/save-document.ts';
 import { type Json, request } from '../../parts/api.ts';
 import { Field, FormDialog, namesIn } from '../../parts/form-dialog.tsx';
 
 const ROLES_LABEL = 'Roles: on each line a group, and viewer, operator or admin';
+const LABELS = {
+  clientId: 'The client ID',
+  clientSecret: 'The client secret',
+  groupsClaim: 'The groups claim',
+  expires: '“A login lasts”',
+  ca: 'The certificate',
+};
 const linesOf = (roles: Roles = {}): string =>
   Object.entries(roles)
     .map((pair) => pair.join(' = '))
@@ -37,6 +45,8 @@ export function ProviderDialog(props: { before: Json<'Provider'> | null; onClose
     onInput: (value: string) => setForm({ ...form(), [field]: value }),
   });
 
+  const saveAs = createSaver('a setting for the', () => request('GET /api/v1/login/provider'));
+
   function save() {
     const { clientSecret, roles, scopes } = form();
     const parsed = {
@@ -44,11 +54,13 @@ export function ProviderDialog(props: { before: Json<'Provider'> | null; onClose
       roles: rolesOf(roles),
       scopes: namesIn(scopes),
     };
-    return request('PUT /api/v1/login/provider', { body: { ...form(), ...parsed } });
+    return saveAs('provider', form().version, (version) =>
+      request('PUT /api/v1/login/provider', { body: { ...form(), ...parsed, version } }),
+    );
   }
 
   return (
-    <FormDialog title="Provider of OpenID Connect" action="Save" save={save} onClose={props.onClose}>
+    <FormDialog title="Provider of OpenID Connect" action="Save" save={save} labels={LABELS} onClose={props.onClose}>
       <Field label="Issuer" hint="https://id.example.com/realms/main" required {...bind('issuer')} />
       <div class="pair">
         <Field label="Client ID" required {...bind('clientId')} />
@@ -78,10 +90,11 @@ export function ProxyDialog(props: { before: Json<'ProxyLogin'> | null; onClose:
   const { before } = props;
   const [roles, setRoles] = createSignal(linesOf(before?.roles));
   const [maxRole, setMaxRole] = createSignal(before?.maxRole ?? 'operator');
+  const saveAs = createSaver('a setting for the', () => request('GET /api/v1/login/proxy'));
   const save = () =>
-    request('PUT /api/v1/login/proxy', {
-      body: { roles: rolesOf(roles()), maxRole: maxRole(), version: before?.version ?? 0 },
-    });
+    saveAs('login by a proxy', before?.version ?? 0, (version) =>
+      request('PUT /api/v1/login/proxy', { body: { roles: rolesOf(roles()), maxRole: maxRole(), version } }),
+    );
 
   return (
     <FormDialog title="Login by a proxy" action="Save" save={save} onClose={props.onClose}>

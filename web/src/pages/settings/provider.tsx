@@ -1,10 +1,13 @@
 // The tab for single sign-on: the provider of OpenID Connect, and the login by a proxy's headers.
 import { createSignal, For, type JSX, Show } from 'solid-js';
+import { Answered } from '../../answers/answered.tsx';
+import { ChangeButton } from '../../answers/change-button.tsx';
+import { confirmDeletion, unlessGone } from '../../answers/change.ts';
+import { createAnswer } from '../../answers/read.ts';
 import { dashboardUrl } from '../../frame/base-path.ts';
-import { ApiError, type Json, messageOf, request } from '../../parts/api.ts';
-import { createLoader } from '../../parts/loader.ts';
-import { ProviderDialog, ProxyDialog } from './provider-dialogs.tsx';
+import { type Json, request } from '../../parts/api.ts';
 import { Problem } from '../../parts/problem.tsx';
+import { ProviderDialog, ProxyDialog } from './provider-dialogs.tsx';
 import './provider.css';
 
 export function Provider() {
@@ -38,10 +41,8 @@ export function Provider() {
   );
 }
 
-function nullIfMissing(error: unknown): null {
-  if (error instanceof ApiError && error.code === 'NOT_FOUND') return null;
-  throw error;
-}
+const EVERY_MS = 15_000;
+const QUESTION = 'Turn it off? Everybody who has logged in this way is logged out. Tokens keep working.';
 
 function Way<Settings extends Json<'Provider' | 'ProxyLogin'>>(props: {
   title: string;
@@ -51,27 +52,12 @@ function Way<Settings extends Json<'Provider' | 'ProxyLogin'>>(props: {
   dialog: (props: { before: Settings | null; onClose: () => void }) => JSX.Element;
   children: JSX.Element;
 }) {
-  const [settings, setSettings] = createSignal<Settings | null>(null);
   const [isEditing, setEditing] = createSignal(false);
-  const [failure, setFailure] = createSignal<unknown>(null);
-  const { load, error, loadedMs } = createLoader(
-    () => props.read().catch(nullIfMissing),
-    (answer) => setSettings(() => answer),
-  );
-  void load();
-
-  async function turnOff(): Promise<void> {
-    if (!confirm('Turn it off? Everybody who has logged in this way is logged out. Tokens keep working.')) return;
-    await props.remove().then(() => setFailure(null), setFailure);
-    await load();
-  }
-
-  function close(): void {
-    setEditing(false);
-    void load();
-  }
-
-  const problem = () => failure() ?? error() ?? settings()?.incompleteReason ?? settings()?.warnings?.join('. ');
+  const answer = createAnswer({
+    name: props.title,
+    ask: async () => (await props.read().catch(unlessGone)) ?? null,
+    everyMs: EVERY_MS,
+  });
 
   const rowsOf = (shown: Settings) => [
     ...Object.entries(props.facts(shown)),
@@ -87,36 +73,40 @@ function Way<Settings extends Json<'Provider' | 'ProxyLogin'>>(props: {
     <section class="card sign-on" aria-label={props.title}>
       <h2>{props.title}</h2>
       <p class="muted">{props.children}</p>
-      <Problem text={problem() ? messageOf(problem()) : null} />
-      <Show when={settings()}>
-        {(shown) => (
-          <dl>
-            <For each={rowsOf(shown())}>
-              {([name, value]) => (
-                <>
-                  <dt class="muted">{name}</dt>
-                  <dd>{value}</dd>
-                </>
+      <Answered answer={answer()} what="its settings">
+        {(settings) => (
+          <>
+            <Problem text={settings()?.warnings?.join('. ')} />
+            <Show when={settings()}>
+              {(shown) => (
+                <dl>
+                  <For each={rowsOf(shown())}>
+                    {([name, value]) => (
+                      <>
+                        <dt class="muted">{name}</dt>
+                        <dd>{value}</dd>
+                      </>
+                    )}
+                  </For>
+                </dl>
               )}
-            </For>
-          </dl>
+            </Show>
+            <div>
+              <button type="button" onClick={() => setEditing(true)}>
+                {settings() === null ? 'Set up' : 'Edit'}
+              </button>{' '}
+              <Show when={settings()}>
+                <ChangeButton confirm={() => confirmDeletion(QUESTION)} send={() => props.remove().catch(unlessGone)}>
+                  Turn off
+                </ChangeButton>
+              </Show>
+            </div>
+            <Show when={isEditing()}>
+              <props.dialog before={settings()} onClose={() => setEditing(false)} />
+            </Show>
+          </>
         )}
-      </Show>
-      <Show when={loadedMs() !== null}>
-        <div>
-          <button type="button" onClick={() => setEditing(true)}>
-            {settings() === null ? 'Set up' : 'Edit'}
-          </button>{' '}
-          <Show when={settings()}>
-            <button type="button" onClick={() => void turnOff()}>
-              Turn off
-            </button>
-          </Show>
-        </div>
-      </Show>
-      <Show when={isEditing()}>
-        <props.dialog before={settings()} onClose={close} />
-      </Show>
+      </Answered>
     </section>
   );
 }

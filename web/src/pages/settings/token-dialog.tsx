@@ -1,7 +1,8 @@
 // Creates a token, or a link that logs a colleague in.
 import { createSignal, Show } from 'solid-js';
+import { unlessGone } from '../../answers/change.ts';
 import { dashboardUrl } from '../../frame/address.ts';
-import { request } from '../../parts/api.ts';
+import { ApiError, request } from '../../parts/api.ts';
 import { Field, FormDialog, labelsIn, namesIn } from '../../parts/form-dialog.tsx';
 import { whenText } from '../../parts/format.ts';
 import { Select } from '../../parts/select.tsx';
@@ -18,6 +19,27 @@ export interface Created {
 const PERSON_ROLES = { viewer: 'reads', operator: 'also handles alerts and dashboards', admin: 'does everything' };
 const ROLES = { ...PERSON_ROLES, agent: 'reports metrics', dashboard: 'for one with a public certificate' };
 
+/**
+ * Returns a function to call before each attempt to create a token. The secret of a token comes only once. So if an answer was lost,
+ * nobody can use that token, and the next attempt revokes it.
+ */
+function createCleaner(): (name: string, role: string) => Promise<void> {
+  let last: { name: string; role: string; known: ReadonlySet<string> } | undefined;
+  return async (name, role) => {
+    const { tokens, complete, incompleteReason = '' } = await request('GET /api/v1/tokens');
+    if (!complete) throw new ApiError('UNAVAILABLE', incompleteReason);
+    const lost = tokens.filter(
+      (one) =>
+        last?.known.has(one.id) === false &&
+        one.name === last.name &&
+        one.role === last.role &&
+        (one.isLink || !one.person),
+    );
+    for (const { id } of lost) await request('DELETE /api/v1/tokens/{id}', { params: { id } }).catch(unlessGone);
+    last = { name, role, known: new Set(tokens.map(({ id }) => id)) };
+  };
+}
+
 export function TokenDialog(props: { kind: Kind; onCreated: (created: Created) => void; onClose: () => void }) {
   const isLink = props.kind === 'login';
   const [name, setName] = createSignal('');
@@ -26,6 +48,7 @@ export function TokenDialog(props: { kind: Kind; onCreated: (created: Created) =
   const [hosts, setHosts] = createSignal('');
   const [labels, setLabels] = createSignal('');
   const [runsChecks, setRunsChecks] = createSignal(false);
+  const revokeLost = createCleaner();
 
   async function create(): Promise<Created> {
     const common = { name: name().trim(), ...(expires().trim() !== '' && { expires: expires() }) };
@@ -46,6 +69,7 @@ export function TokenDialog(props: { kind: Kind; onCreated: (created: Created) =
   }
 
   async function save(): Promise<string[]> {
+    await revokeLost(name().trim(), role());
     props.onCreated(await create());
     return [];
   }
@@ -55,6 +79,7 @@ export function TokenDialog(props: { kind: Kind; onCreated: (created: Created) =
       title={TITLES[props.kind]}
       action={isLink ? 'Create link' : 'Create token'}
       save={save}
+      labels={{ expires: 'The duration' }}
       onClose={props.onClose}
     >
       <Field label="Name" required hint="shown in the audit log" value={name()} onInput={setName} />

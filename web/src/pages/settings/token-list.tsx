@@ -1,16 +1,17 @@
 // The logins of people, or the other tokens.
 import { createSignal, For, Show } from 'solid-js';
-import { createStore, reconcile } from 'solid-js/store';
-import { type Json, messageOf, request } from '../../parts/api.ts';
+import { lastValue } from '../../answers/answer.ts';
+import { Answered } from '../../answers/answered.tsx';
+import { ChangeButton } from '../../answers/change-button.tsx';
+import { confirmDeletion, unlessGone } from '../../answers/change.ts';
+import { createRouteAnswer } from '../../answers/read.ts';
+import { type Json, request } from '../../parts/api.ts';
 import { CopyCommand } from '../../parts/copy-command.tsx';
 import { labelsText } from '../../parts/form-dialog.tsx';
-import { createLoader } from '../../parts/loader.ts';
 import { browserNow } from '../../parts/now.ts';
-import { poll } from '../../parts/poll.ts';
 import { ownToken } from '../../store/session.ts';
 import { createLongList } from '../alerts/long-list.tsx';
 import { type Created, type Kind, TokenDialog, TITLES } from './token-dialog.tsx';
-import { Problem } from '../../parts/problem.tsx';
 
 type Token = Json<'Token'>;
 
@@ -25,7 +26,14 @@ function detailsOf({ id, person, isLink, hosts, labels, runsChecks }: Token): st
     .join(' · ');
 }
 
-function Row(props: { token: Token; onRevoke: () => void }) {
+function questionAbout({ id, name, role, hosts, lastUsedMs }: Token, kind: Kind): string {
+  const agents = `The agents that use it stop reporting${hosts.length === 0 ? '' : ` for ${hosts.join(', ')}`}.`;
+  const effect = role === 'agent' ? agents : 'It stops working at once.';
+  const use = lastUsedMs === undefined ? '' : ` It was last used at ${TIME.format(lastUsedMs)}.`;
+  return `Revoke the ${kind} “${name || id}”? ${id === ownToken()?.id ? 'You are using it, and will be logged out.' : effect + use}`;
+}
+
+function Row(props: { token: Token; kind: Kind; onRevoked: () => void }) {
   const { token } = props;
   return (
     <li>
@@ -48,42 +56,28 @@ function Row(props: { token: Token; onRevoke: () => void }) {
         </Show>
         {token.expiresMs === undefined ? 'never' : TIME.format(token.expiresMs)}
       </div>
-      <button type="button" aria-label={`Revoke ${token.name || token.id}`} onClick={() => props.onRevoke()}>
+      <ChangeButton
+        aria-label={`Revoke ${token.name || token.id}`}
+        confirm={() => confirmDeletion(questionAbout(token, props.kind))}
+        send={() => request('DELETE /api/v1/tokens/{id}', { params: { id: token.id } }).catch(unlessGone)}
+        onDone={props.onRevoked}
+      >
         Revoke
-      </button>
+      </ChangeButton>
     </li>
   );
 }
 
 export function TokenList({ kind }: { kind: Kind }) {
-  const [answer, setAnswer] = createStore<Json<'TokenList'>>({ tokens: [], complete: true });
+  const answer = createRouteAnswer('GET /api/v1/tokens', { everyMs: POLL_MS, rowKey: 'id' });
   const [isAdding, setAdding] = createSignal(false);
   const [created, setCreated] = createSignal<Created | null>(null);
-  const [failure, setFailure] = createSignal<unknown>(null);
-  const loader = createLoader(
-    () => request('GET /api/v1/tokens'),
-    (loaded) => setAnswer(reconcile(loaded)),
-  );
-  poll(() => POLL_MS, loader.load);
+  const all = () => lastValue(answer())?.tokens.filter(({ person }) => kind === (person ? 'login' : 'token')) ?? [];
   const list = createLongList(
-    () =>
-      answer.tokens
-        .filter(({ person }) => kind === (person ? 'login' : 'token'))
-        .sort((a, b) => b.createdMs - a.createdMs),
+    () => all().sort((a, b) => b.createdMs - a.createdMs),
     (token) => `${token.name} ${token.role} ${detailsOf(token)}`,
     SHOWN,
   );
-
-  const problem = () => failure() ?? loader.error() ?? answer.incompleteReason;
-
-  async function revoke({ id, name }: Token): Promise<void> {
-    const effect = id === ownToken()?.id ? 'You are using it, and will be logged out.' : 'It stops working at once.';
-    if (!confirm(`Revoke the ${kind} “${name || id}”? ${effect}`)) return;
-    setFailure(null);
-    await request('DELETE /api/v1/tokens/{id}', { params: { id } }).catch(setFailure);
-    if (created()?.id === id) setCreated(null);
-    await loader.load();
-  }
 
   return (
     <>
@@ -101,7 +95,6 @@ export function TokenList({ kind }: { kind: Kind }) {
           </button>
         </Show>
       </div>
-      <Problem text={problem() ? messageOf(problem()) : null} />
       <Show when={created()}>
         {(made) => (
           <section class="card new-secret" role="status">
@@ -110,27 +103,28 @@ export function TokenList({ kind }: { kind: Kind }) {
           </section>
         )}
       </Show>
-      <Show when={loader.loadedMs()}>
-        <ul class="card settings-list">
-          <For
-            each={list.shown()}
-            fallback={<li class="muted">{list.search() ? `No ${kind} matches.` : `There are no ${kind}s.`}</li>}
-          >
-            {(token) => <Row token={token} onRevoke={() => void revoke(token)} />}
-          </For>
-        </ul>
-        <list.More />
-        <p class="muted small">The last use may be a quarter of an hour later than shown.</p>
-      </Show>
+      <Answered
+        answer={answer()}
+        what={`the ${kind}s`}
+        isNone={() => all().length === 0}
+        none={<p class="card empty muted">There are no {kind}s.</p>}
+      >
+        {() => (
+          <>
+            <ul class="card settings-list">
+              <For each={list.shown()} fallback={<li class="muted">No {kind} matches.</li>}>
+                {(token) => (
+                  <Row token={token} kind={kind} onRevoked={() => created()?.id === token.id && setCreated(null)} />
+                )}
+              </For>
+            </ul>
+            <list.More />
+            <p class="muted small">The last use may be a quarter of an hour later than shown.</p>
+          </>
+        )}
+      </Answered>
       <Show when={isAdding()}>
-        <TokenDialog
-          kind={kind}
-          onCreated={setCreated}
-          onClose={() => {
-            setAdding(false);
-            void loader.load();
-          }}
-        />
+        <TokenDialog kind={kind} onCreated={setCreated} onClose={() => setAdding(false)} />
       </Show>
     </>
   );

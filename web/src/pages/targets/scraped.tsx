@@ -1,7 +1,8 @@
 // The targets of agents, with a card for each job. Failing jobs and targets come first, and long lists show only their beginning.
-import { createMemo, createSignal, For, Match, Show, Switch } from 'solid-js';
+import { createMemo, createSignal, For, Show } from 'solid-js';
 import { cached } from '../../../../src/core/base/cached.ts';
 import { coverageOf, namesOfServices } from '../../../../src/core/host/services/coverage.ts';
+import { Answered } from '../../answers/answered.tsx';
 import { link, query, setQuery } from '../../frame/address.ts';
 import { count, inOrder } from '../../parts/format.ts';
 import { Notice } from '../../parts/problem.tsx';
@@ -117,7 +118,7 @@ function List(props: { state: 'active' | 'dropped' }) {
       <div class="head">
         <h1>Targets</h1>
         <TargetViews />
-        <div class="filters">
+        <div class="filters" data-answer={data.answer().state}>
           <For each={HEALTHS.filter((name) => withHealth(found(), name).length > 0 || health() === name)}>
             {(name) => (
               <button
@@ -145,33 +146,36 @@ function List(props: { state: 'active' | 'dropped' }) {
       <Show when={data.objectProblems().length > 0}>
         <ObjectProblems texts={data.objectProblems()} />
       </Show>
-      <Switch>
-        <Match when={!data.isLoaded()}>
-          <p class="muted">Asking the brokers …</p>
-        </Match>
-        <Match when={data.targets().length === 0}>
-          <Nothing isDropped={props.state === 'dropped'} />
-        </Match>
-        <Match when={jobs().size === 0}>
-          <section class="card empty">
-            <h2>No target matches</h2>
-            <p class="muted">{count(data.targets().length, 'target is', 'targets are')} hidden.</p>
-            <button type="button" onClick={() => setQuery({ q: null, state: null })}>
-              Show all
-            </button>
-          </section>
-        </Match>
-      </Switch>
-      <div class="jobs" data-old={data.isOld()}>
-        <For each={[...jobs().keys()].slice(0, limit())}>
-          {(name) => <Job name={name} targets={jobs().get(name) ?? []} />}
-        </For>
-        <Show when={jobs().size > limit()}>
-          <button type="button" onClick={() => setLimit(limit() + JOBS_SHOWN)}>
-            Show more scrape jobs ({jobs().size - limit()} left)
-          </button>
-        </Show>
-      </div>
+      <Answered
+        answer={data.answer()}
+        what="the targets"
+        isNone={() => data.targets().length === 0}
+        none={<Nothing isDropped={props.state === 'dropped'} />}
+      >
+        {() => (
+          <>
+            <Show when={jobs().size === 0}>
+              <section class="card empty">
+                <h2>No target matches</h2>
+                <p class="muted">{count(data.targets().length, 'target is', 'targets are')} hidden.</p>
+                <button type="button" onClick={() => setQuery({ q: null, state: null })}>
+                  Show all
+                </button>
+              </section>
+            </Show>
+            <div class="jobs">
+              <For each={[...jobs().keys()].slice(0, limit())}>
+                {(name) => <Job name={name} targets={jobs().get(name) ?? []} />}
+              </For>
+              <Show when={jobs().size > limit()}>
+                <button type="button" onClick={() => setLimit(limit() + JOBS_SHOWN)}>
+                  Show more scrape jobs ({jobs().size - limit()} left)
+                </button>
+              </Show>
+            </div>
+          </>
+        )}
+      </Answered>
     </>
   );
 }

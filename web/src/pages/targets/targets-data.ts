@@ -1,10 +1,9 @@
 // The targets that agents scrape or drop, by job.
-import { createSignal } from 'solid-js';
+import { createMemo } from 'solid-js';
 import { cached } from '../../../../src/core/base/cached.ts';
-import { type Json, messageOf, request } from '../../parts/api.ts';
-import { timeOfDay } from '../../parts/format.ts';
-import { createLoader } from '../../parts/loader.ts';
-import { poll } from '../../parts/poll.ts';
+import { lastValue } from '../../answers/answer.ts';
+import { createRouteAnswer } from '../../answers/read.ts';
+import type { Json } from '../../parts/api.ts';
 
 type Answer = Json<'PrometheusTargets'>;
 export type Active = Answer['data']['activeTargets'][number];
@@ -57,38 +56,32 @@ function targetsOf({ activeTargets, droppedTargets }: Answer['data']): Target[] 
   ];
 }
 
+/** The agents of a group have the same file, and so the same problem. */
+function problemsOf({ problems }: Answer['data']): string[] {
+  const agents = new Map<string, string[]>();
+  for (const { agent, text } of problems) cached(agents, text, () => []).push(agent);
+  return Array.from(agents, ([text, [first, ...others]]) => {
+    return `On ${first}${others.length === 0 ? '' : ` and ${others.length} more`}: ${text}`;
+  });
+}
+
 export function createTargetsData(state: 'active' | 'dropped') {
-  const [targets, setTargets] = createSignal<readonly Target[]>([]);
-  const [notices, setNotices] = createSignal<readonly string[]>([]);
-  const [objectProblems, setObjectProblems] = createSignal<readonly string[]>([]);
-  const { load, error, loadedMs } = createLoader(
-    () => request('GET /prometheus/api/v1/targets', { query: { state } }),
-    ({ data, warnings = [] }) => {
-      setTargets(targetsOf(data));
-      // The agents of a group have the same file, and so the same problem.
-      const agents = new Map<string, string[]>();
-      for (const { agent, text } of data.problems) cached(agents, text, () => []).push(agent);
-      const problems = Array.from(agents, ([text, [first, ...others]]) => {
-        return `On ${first}${others.length === 0 ? '' : ` and ${others.length} more`}: ${text}`;
-      });
-      setNotices([...warnings.map((text) => `${text}.`), ...problems.slice(0, 5)]);
-      setObjectProblems(data.objectProblems ?? []);
-    },
-  );
-
-  function failure(): string[] {
-    if (error() === null) return [];
-    const asOf = loadedMs();
-    const shown = asOf === null ? '' : ` These are their states as of ${timeOfDay(asOf)}.`;
-    return [`The targets cannot be read: ${messageOf(error())}.${shown}`];
-  }
-
-  poll(() => EVERY_MS + PER_TARGET_MS * targets().length, load);
+  const answer = createRouteAnswer('GET /prometheus/api/v1/targets', {
+    call: () => ({ query: { state } }),
+    everyMs: (last) =>
+      EVERY_MS + PER_TARGET_MS * ((last?.data.activeTargets.length ?? 0) + (last?.data.droppedTargets.length ?? 0)),
+    doubt: ({ warnings }) => warnings?.join('; ') || undefined,
+  });
+  const data = createMemo(() => lastValue(answer())?.data);
+  const listOf = <Item>(itemsOf: (known: Answer['data']) => readonly Item[]) =>
+    createMemo(() => {
+      const known = data();
+      return known === undefined ? [] : itemsOf(known);
+    });
   return {
-    targets,
-    objectProblems,
-    notices: () => [...failure(), ...notices()],
-    isLoaded: () => loadedMs() !== null,
-    isOld: () => error() !== null,
+    answer,
+    targets: listOf(targetsOf),
+    objectProblems: listOf(({ objectProblems = [] }) => objectProblems),
+    notices: listOf((known) => problemsOf(known).slice(0, 5)),
   };
 }

@@ -8,6 +8,8 @@ export interface Finding {
   /** `note` is for what is not set up, or not known. */
   readonly tone: 'ok' | 'note' | 'warn' | 'bad';
   readonly text: string;
+  /** True if it says that there is none of something, which only a fresh answer can tell. */
+  readonly isNone?: true;
   readonly detail?: string;
   readonly hostIds?: readonly string[];
   readonly command?: string;
@@ -63,7 +65,7 @@ export function agentFindings(own: string | undefined, hosts: readonly Json<'Hos
   const versions = new Map<string, string[]>();
   for (const { hostId, agentVersion } of hosts)
     if (agentVersion !== undefined) cached(versions, agentVersion, () => []).push(hostId);
-  if (versions.size === 0) return [{ tone: 'note', text: 'No agent has reported its version' }];
+  if (versions.size === 0) return [{ tone: 'note', text: 'No agent has reported its version', isNone: true }];
   return [...versions]
     .sort(([a], [b]) => compareVersions(a, b))
     .map(([version, hostIds]) => {
@@ -140,6 +142,7 @@ export function backupFindings({ backups }: Json<'Upkeep'>, nowMs: number): Find
       {
         tone: 'note',
         text: 'No backups are scheduled',
+        isNone: true,
         detail:
           'On an installed server, this makes one every night. With --to s3://BUCKET/PREFIX, they outlive the server.',
         command,
@@ -178,23 +181,57 @@ export function certificateFindings(brokers: readonly BrokerFacts[], upkeep: Jso
     return [finding.tone === 'ok' && endMs - nowMs < SOON_MS ? { ...finding, tone: 'warn' } : finding];
   });
   const all = [...ofDashboards, ...ofBrokers];
-  return all.length > 0 ? all : [{ tone: 'note', text: 'No broker or dashboard reports a certificate' }];
+  return all.length > 0 ? all : [{ tone: 'note', text: 'No broker or dashboard reports a certificate', isNone: true }];
 }
 
-export function watchFindings({ lastOutage }: Json<'Upkeep'>, receivers: readonly Json<'Receiver'>[]): Finding[] {
-  const heartbeat = receivers.find(({ kind }) => kind === 'heartbeat');
-  const watcher: Finding =
-    heartbeat === undefined
-      ? {
-          tone: 'note',
-          text: 'Nobody is told if vedette itself dies',
-          detail: 'A receiver of the kind heartbeat does that.',
-        }
-      : { tone: 'ok', text: `The receiver ${heartbeat.name} expects heartbeats` };
-  if (lastOutage === null) return [watcher];
-  const { fromMs, toMs } = lastOutage;
+/** `versionFindings` and `certificateFindings` leave these out. */
+export const dashboardFindings = ({ dashboards }: Json<'Upkeep'>): Finding[] =>
+  dashboards
+    .filter(({ answers }) => !answers)
+    .map(({ name, seenMs }) => ({
+      tone: 'bad',
+      text: `The dashboard on ${name} has not answered since ${dayAndTime(seenMs)}`,
+    }));
+
+export interface Deliveries {
+  /** False if the rule `receiver-failing` is off. */
+  readonly areWatched: boolean;
+  readonly failureOf: (receiver: string) => string | undefined;
+}
+
+function heartbeatFinding(name: string, { holdsMessages }: Json<'Upkeep'>, deliveries: Deliveries): Finding {
+  const failure = holdsMessages
+    ? 'A restored cluster sends no messages until you allow it.'
+    : deliveries.failureOf(name);
+  if (failure !== undefined) return { tone: 'bad', text: `The receiver ${name} gets no heartbeats`, detail: failure };
+  const text = `The receiver ${name} expects heartbeats`;
+  if (deliveries.areWatched) return { tone: 'ok', text };
+  return {
+    tone: 'note',
+    text,
+    detail: 'It is not known whether they arrive, because the rule receiver-failing is off.',
+  };
+}
+
+export function watchFindings(
+  upkeep: Json<'Upkeep'>,
+  receivers: readonly Json<'Receiver'>[],
+  deliveries: Deliveries,
+): Finding[] {
+  const findings = receivers
+    .filter(({ kind }) => kind === 'heartbeat')
+    .map(({ name }) => heartbeatFinding(name, upkeep, deliveries));
+  if (findings.length === 0)
+    findings.push({
+      tone: 'note',
+      text: 'Nobody is told if vedette itself dies',
+      detail: 'A receiver of the kind heartbeat does that.',
+      isNone: true,
+    });
+  if (upkeep.lastOutage === null) return findings;
+  const { fromMs, toMs } = upkeep.lastOutage;
   return [
-    watcher,
+    ...findings,
     { tone: 'note', text: `No broker ran for ${longDuration(toMs - fromMs)}, from ${dayAndTime(fromMs)}` },
   ];
 }

@@ -1,21 +1,24 @@
 // The page "Upkeep": versions, disks, backups and certificates of vedette itself.
-import { For, Index, Show } from 'solid-js';
-import { Notice } from '../../parts/problem.tsx';
+import { createMemo, For, Index, Show } from 'solid-js';
 import './upkeep.css';
+import { type Answer, combine, lastValue, mapAnswer } from '../../answers/answer.ts';
+import { AnswerNote } from '../../answers/answered.tsx';
+import { createRouteAnswer } from '../../answers/read.ts';
 import { hostPath, link } from '../../frame/address.ts';
-import { type AnswerOf, type Json, messageOf, request } from '../../parts/api.ts';
+import type { AnswerOf, Json } from '../../parts/api.ts';
 import { CopyCommand } from '../../parts/copy-command.tsx';
-import { timeOfDay } from '../../parts/format.ts';
 import { ManualLink } from '../../parts/manual-link.tsx';
-import { createPolled } from '../../parts/polled.ts';
+import { alertsAnswer } from '../../store/alerts.ts';
 import { hostName } from '../../store/host.ts';
 import { serverNow } from '../../stream/connection.ts';
+import { failureOfReceiver } from '../alerts/alert-facts.ts';
 import { isWatched } from '../overview/watched.ts';
 import {
   agentFindings,
   backupFindings,
   type BrokerFacts,
   certificateFindings,
+  dashboardFindings,
   diskFindings,
   type Finding,
   lossFindings,
@@ -26,7 +29,7 @@ import {
   watchFindings,
 } from './findings.ts';
 
-const EVERY_MS = 10_000;
+const POLLED = { everyMs: 10_000 };
 const NAMED = 30;
 const MARKS = { ok: 'online', note: 'unknown', warn: 'stale', bad: 'offline' } as const;
 const WORDS = { ok: 'fine', note: 'note', warn: 'warning', bad: 'problem' } as const;
@@ -58,37 +61,86 @@ function brokersOf(status: Json<'ClusterStatus'>, { data }: AnswerOf<'POST /prom
   });
 }
 
-async function ask() {
-  const [status, upkeep, hosts, receivers, figures] = await Promise.all([
-    request('GET /api/v1/cluster/status'),
-    request('GET /api/v1/upkeep'),
-    request('GET /api/v1/hosts'),
-    request('GET /api/v1/alerts/receivers'),
-    request('POST /prometheus/api/v1/query', { form: { query: QUERY } }),
-  ]);
-  const brokers = brokersOf(status, figures);
-  const version = serverVersion(brokers, upkeep);
-  const nowMs = serverNow();
-  const topic = (title: string, manual: string, findings: Finding[]) => ({ title, manual, findings });
-  return {
-    lacking: upkeep.incompleteReason || hosts.reason || receivers.incompleteReason || figures.warnings?.[0],
-    topics: [
-      topic('Version', 'upgrade', versionFindings(brokers, upkeep)),
-      topic('Agents', 'upgrade#dashboards-and-agents', agentFindings(version, hosts.hosts.filter(isWatched))),
-      topic('Disk', 'history#disk-space', [...diskFindings(brokers, status), ...lossFindings(status)]),
-      topic('Retention', 'history', retentionFindings(status)),
-      topic('Backup', 'backup#every-night', [...backupFindings(upkeep, nowMs), ...recoveryFindings(upkeep)]),
-      topic('Certificates', 'security#certificates', certificateFindings(brokers, upkeep, nowMs)),
-      topic('Heartbeat', 'receivers#heartbeats', watchFindings(upkeep, receivers.receivers)),
-    ],
-  };
+/** Each topic has the state of the answers that it needs. */
+function createTopics() {
+  const status = createRouteAnswer('GET /api/v1/cluster/status', POLLED);
+  const upkeep = createRouteAnswer('GET /api/v1/upkeep', POLLED);
+  const hosts = createRouteAnswer('GET /api/v1/hosts', POLLED);
+  const receivers = createRouteAnswer('GET /api/v1/alerts/receivers', POLLED);
+  const rule = createRouteAnswer('GET /api/v1/alerts/rules/{name}', {
+    ...POLLED,
+    call: () => ({ params: { name: 'receiver-failing' } }),
+  });
+  const figures = createRouteAnswer('POST /prometheus/api/v1/query', {
+    ...POLLED,
+    call: () => ({ form: { query: QUERY } }),
+    doubt: ({ warnings }) => warnings?.[0],
+  });
+  const brokers = createMemo(() =>
+    mapAnswer(combine({ status: status(), figures: figures() }), (all) => brokersOf(all.status, all.figures)),
+  );
+  const servers = () => combine({ brokers: brokers(), upkeep: upkeep() });
+  const deliveries = () =>
+    mapAnswer(combine({ list: alertsAnswer(), rule: rule() }), (all) => ({
+      areWatched: !all.rule.rule.off,
+      failureOf: (name: string) => failureOfReceiver(name, all.list.alerts)?.text,
+    }));
+  const topic = <Value,>(
+    title: string,
+    manual: string,
+    answer: () => Answer<Value>,
+    find: (value: Value) => Finding[],
+  ) => ({
+    title,
+    manual,
+    findings: createMemo(() => mapAnswer(answer(), find)),
+  });
+  return [
+    topic('Version', 'upgrade', servers, (all) => [
+      ...versionFindings(all.brokers, all.upkeep),
+      ...dashboardFindings(all.upkeep),
+    ]),
+    topic(
+      'Agents',
+      'upgrade#dashboards-and-agents',
+      () => combine({ servers: servers(), list: hosts() }),
+      (all) => agentFindings(serverVersion(all.servers.brokers, all.servers.upkeep), all.list.hosts.filter(isWatched)),
+    ),
+    topic(
+      'Disk',
+      'history#disk-space',
+      () => combine({ brokers: brokers(), status: status() }),
+      (all) => [...diskFindings(all.brokers, all.status), ...lossFindings(all.status)],
+    ),
+    topic('Retention', 'history', status, retentionFindings),
+    topic('Backup', 'backup#every-night', upkeep, (all) => [
+      ...backupFindings(all, serverNow()),
+      ...recoveryFindings(all),
+    ]),
+    topic('Certificates', 'security#certificates', servers, (all) =>
+      certificateFindings(all.brokers, all.upkeep, serverNow()),
+    ),
+    topic(
+      'Heartbeat',
+      'receivers#heartbeats',
+      () => combine({ upkeep: upkeep(), list: receivers(), deliveries: deliveries() }),
+      (all) => watchFindings(all.upkeep, all.list.receivers, all.deliveries),
+    ),
+  ];
 }
 
-function Line(props: { finding: Finding }) {
+/** Never empty, so that each topic says something. */
+function linesOf(answer: Answer<readonly Finding[]>): readonly Finding[] {
+  const known = lastValue(answer)?.filter(({ isNone }) => !isNone || answer.state === 'fresh') ?? [];
+  return known.length > 0 ? known : [{ tone: 'note', text: answer.state === 'loading' ? 'Loading…' : 'Not known' }];
+}
+
+function Line(props: { finding: Finding; isFresh: boolean }) {
+  const tone = () => (props.finding.tone === 'ok' && !props.isFresh ? 'note' : props.finding.tone);
   const hostIds = () => props.finding.hostIds ?? [];
   return (
-    <li data-tone={props.finding.tone}>
-      <i class="mark" data-state={MARKS[props.finding.tone]} role="img" aria-label={WORDS[props.finding.tone]} />
+    <li data-tone={tone()}>
+      <i class="mark" data-state={MARKS[tone()]} role="img" aria-label={WORDS[tone()]} />
       <div>
         <p>{props.finding.text}</p>
         <p class="muted small">
@@ -105,33 +157,29 @@ function Line(props: { finding: Finding }) {
 }
 
 export function Upkeep() {
-  const { answer, error, loadedMs } = createPolled(ask, () => EVERY_MS);
-  function problem(): string {
-    const asOf = loadedMs();
-    if (error() === null) return answer()?.lacking ? `This page may be incomplete: ${answer()?.lacking}.` : '';
-    return `The upkeep cannot be read: ${messageOf(error())}.${asOf === null ? '' : ` This is as of ${timeOfDay(asOf)}.`}`;
-  }
+  const topics = createTopics();
+  const all = () => combine(Object.fromEntries(topics.map(({ title, findings }) => [title, findings()])));
   return (
     <>
       <div class="head">
         <h1>Upkeep</h1>
       </div>
-      <Notice text={problem()} />
-      <Show when={answer()} fallback={<p class="muted">Asking the brokers …</p>}>
-        <div class="card upkeep">
-          <Index each={answer()?.topics}>
-            {(topic) => (
-              <section data-topic={topic().title}>
-                <h2>{topic().title}</h2>
-                <ul>
-                  <Index each={topic().findings}>{(finding) => <Line finding={finding()} />}</Index>
-                </ul>
-                <ManualLink page={topic().manual} />
-              </section>
-            )}
-          </Index>
-        </div>
-      </Show>
+      <AnswerNote answer={all()} what="the upkeep" />
+      <div class="card upkeep">
+        <For each={topics}>
+          {({ title, manual, findings }) => (
+            <section data-topic={title} data-answer={findings().state}>
+              <h2>{title}</h2>
+              <ul>
+                <Index each={linesOf(findings())}>
+                  {(finding) => <Line finding={finding()} isFresh={findings().state === 'fresh'} />}
+                </Index>
+              </ul>
+              <ManualLink page={manual} />
+            </section>
+          )}
+        </For>
+      </div>
     </>
   );
 }

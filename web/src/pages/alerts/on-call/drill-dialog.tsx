@@ -3,7 +3,8 @@ import { createSignal, For, onMount, Show } from 'solid-js';
 import { createStore } from 'solid-js/store';
 import { Portal } from 'solid-js/web';
 import { type DrillText, drillText } from '../../../../../src/core/alerts/on-call/drill-text.ts';
-import { messageOf, request } from '../../../parts/api.ts';
+import { createChange } from '../../../answers/change.ts';
+import { request } from '../../../parts/api.ts';
 import { Field, labelsIn } from '../../../parts/form-dialog.tsx';
 import { whenText } from '../../../parts/format.ts';
 import { Problem } from '../../../parts/problem.tsx';
@@ -33,30 +34,29 @@ export function DrillDialog(props: { rules: readonly string[]; onClose: () => vo
   const bound = (name: keyof typeof form) => ({ value: form[name], onInput: (text: string) => setForm(name, text) });
   const [result, setResult] = createSignal<DrillText | null>(null);
   const [notices, setNotices] = createSignal<readonly string[]>([]);
-  let latest = 0;
   onMount(() => dialog.showModal());
 
-  async function run(event: Event): Promise<void> {
-    event.preventDefault();
-    const number = ++latest;
-    try {
+  const drill = createChange(
+    async () => {
+      setResult(null);
+      setNotices([]);
       const named = { host: form.host.trim(), rule: form.rule.trim(), labels: labelsIn(form.labels) };
       const answer = await request('POST /api/v1/alerts/drill', { body: { ...named, at: form.at, zone: localZone() } });
-      if (number !== latest) return;
       setResult(drillText(answer, weekdayText));
       setNotices(answer.warnings);
-    } catch (error) {
-      if (number !== latest) return;
-      setResult(null);
-      setNotices([messageOf(error)]);
-    }
+    },
+    { at: '“It fires at”' },
+  );
+  function run(event: Event): void {
+    event.preventDefault();
+    void drill.run();
   }
 
   return (
     <Portal>
       <dialog class="fields" ref={dialog} aria-label="Drill" onClose={() => props.onClose()}>
         <h2>Drill</h2>
-        <form method="dialog" onSubmit={(event) => void run(event)}>
+        <form method="dialog" onSubmit={run}>
           <p class="muted small">Find out who would be told of an alert. Nothing is sent.</p>
           <div class="pair">
             <Field label="Host or check" hint="none; or db-1" {...bound('host')} />
@@ -69,6 +69,7 @@ export function DrillDialog(props: { rules: readonly string[]; onClose: () => vo
           <datalist id="rule-names">
             <For each={props.rules}>{(name) => <option value={name} />}</For>
           </datalist>
+          <Problem text={drill.problem()} />
           <For each={notices()}>{(text) => <Problem text={text} />}</For>
           <Show when={result()}>
             {(text) => (
@@ -88,7 +89,7 @@ export function DrillDialog(props: { rules: readonly string[]; onClose: () => vo
             <button type="button" onClick={() => dialog.close()}>
               Close
             </button>
-            <button type="submit" class="primary">
+            <button type="submit" class="primary" aria-busy={drill.isUnderWay()}>
               Run drill
             </button>
           </div>

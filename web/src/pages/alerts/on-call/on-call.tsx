@@ -8,11 +8,11 @@ import { DrillDialog, weekdayText } from './drill-dialog.tsx';
 /** @param isAlways true to show the button even if there are no hours and no rotations. */
 export function OnCall(props: { data: AlertsData; isAlways: boolean }) {
   const [isDrilling, setDrilling] = createSignal(false);
-  const all = () => props.data.receivers() ?? [];
+  const all = () => props.data.receivers();
   const timed = () => all().filter(({ duty, memberOf }) => duty !== undefined && memberOf === undefined);
   return (
     <Show when={timed().length > 0 || (props.isAlways && all().length > 0)}>
-      <section class="card on-call" aria-label="On call">
+      <section class="card on-call" aria-label="On call" data-answer={props.data.answers.receivers().state}>
         <h2>On call</h2>
         <ul>
           <For each={timed()} fallback={<li class="muted">No receiver has hours or shifts of its own.</li>}>

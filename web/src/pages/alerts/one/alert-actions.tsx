@@ -1,20 +1,25 @@
 // The buttons on the page of an alert. Operators acknowledge, silence and accept it; admins also end it, and change its rule.
-import { createResource, createSignal, Show } from 'solid-js';
+import { createSignal, Show } from 'solid-js';
 import { canBeForgotten, isAlertOf } from '../../../../../src/core/host/services/coverage.ts';
+import { lastValue } from '../../../answers/answer.ts';
+import type { Attempt } from '../../../answers/change.ts';
+import { createRouteAnswer } from '../../../answers/read.ts';
 import { request } from '../../../parts/api.ts';
+import { ChangeButton } from '../../../answers/change-button.tsx';
 import { FormDialog } from '../../../parts/form-dialog.tsx';
 import { whenText } from '../../../parts/format.ts';
-import { Problem } from '../../../parts/problem.tsx';
 import { RuleDialog, type RuleDraft } from '../../../parts/rule-dialog.tsx';
 import { Segmented } from '../../../parts/segmented.tsx';
-import { activeAlerts, type Alert, reloadAlerts } from '../../../store/alerts.ts';
+import { activeAlerts, type Alert } from '../../../store/alerts.ts';
 import { may } from '../../../store/session.ts';
 import { ForgetService } from '../../services/forget-service.tsx';
 import { Acknowledge } from '../acknowledge.tsx';
 import type { AlertsData, RuleAnswer } from '../alerts-data.ts';
+import { SilenceButton } from '../silences/end-silences.tsx';
 import { endOf, untilText } from '../silence-text.ts';
 import { Accept } from './accept.tsx';
 
+const HOST_EVERY_MS = 10_000;
 const SPANS = [
   ['1h', '1 h'],
   ['4h', '4 h'],
@@ -32,15 +37,14 @@ function draftOf({ ruleNow, hostId }: Alert, rules: readonly RuleAnswer[]): Rule
   return failing === undefined ? ruleNow && { rule: ruleNow } : { rule: failing.rule, version: failing.version };
 }
 
-function SilenceDialog(props: { alert: Alert; data: AlertsData; onClose: () => void }) {
+function SilenceDialog(props: { alert: Alert; onClose: () => void }) {
   const [span, setSpan] = createSignal<(typeof SPANS)[number][0]>('1h');
-  async function save(): Promise<readonly string[]> {
+  async function save(attempt: Attempt): Promise<readonly string[]> {
     const { id, hostId, rule, labels } = props.alert;
     // A rule may have several alerts about a host, such as one for each disk.
     const hasOthers = activeAlerts().some((other) => other.id !== id && other.hostId === hostId && other.rule === rule);
-    const body = { hosts: [hostId], rules: [rule], for: span(), ...(hasOthers && { labels }) };
+    const body = { id: attempt.id, hosts: [hostId], rules: [rule], for: span(), ...(hasOthers && { labels }) };
     const { matching } = await request('POST /api/v1/silences', { body });
-    await Promise.all([props.data.load(), reloadAlerts()]);
     return matching.count === 0 ? ['The silence matches no active alert.'] : [];
   }
   return (
@@ -51,8 +55,9 @@ function SilenceDialog(props: { alert: Alert; data: AlertsData; onClose: () => v
   );
 }
 
-function statusOf({ acknowledged, escalations, firedMs }: Alert, silencedUntil: number): string {
-  const silenced = silencedUntil > 0 ? ` Silenced ${untilText(silencedUntil)}.` : '';
+function statusOf({ acknowledged, escalations, firedMs, silencedBy }: Alert, silencedUntil: number): string {
+  const until = silencedUntil > 0 ? ` ${untilText(silencedUntil)}` : '';
+  const silenced = silencedBy.length > 0 ? ` Silenced${until}.` : '';
   if (acknowledged) return `Acknowledged by ${acknowledged.by} at ${whenText(acknowledged.atMs)}.${silenced}`;
   const [next] = escalations.toSorted((a, b) => a.atMs - b.atMs);
   const ahead = next ? ` ${next.receiver} is told at ${whenText(next.atMs)}.` : '';
@@ -61,12 +66,12 @@ function statusOf({ acknowledged, escalations, firedMs }: Alert, silencedUntil: 
 
 /** Only the host knows whether the alert is about a service of its agent. */
 function Forget(props: { alert: Alert }) {
-  const [host] = createResource(
-    () => props.alert.host || undefined,
-    (id) => request('GET /api/v1/hosts/{id}', { params: { id } }).catch(() => undefined),
-  );
+  const host = createRouteAnswer('GET /api/v1/hosts/{id}', {
+    call: () => (props.alert.host === '' ? null : { params: { id: props.alert.host } }),
+    everyMs: HOST_EVERY_MS,
+  });
   const gone = () =>
-    host.latest?.services.find(
+    lastValue(host())?.services.find(
       (one) => canBeForgotten(one) && one.name === props.alert.labels['job'] && isAlertOf(one, props.alert),
     );
   return (
@@ -75,11 +80,11 @@ function Forget(props: { alert: Alert }) {
 }
 
 /** What comes and goes may be over before somebody looks. */
-function EndedActions(props: { alert: Alert; data: AlertsData }) {
+function EndedActions(props: { alert: Alert }) {
   return (
     <Show when={may('operator')}>
       <div class="alert-actions">
-        <Accept alert={props.alert} data={props.data} />
+        <Accept alert={props.alert} />
       </div>
     </Show>
   );
@@ -88,29 +93,22 @@ function EndedActions(props: { alert: Alert; data: AlertsData }) {
 /** Undo is apart from Acknowledge, so that a double tap is harmless. */
 export function AlertActions(props: { alert: Alert; data: AlertsData }) {
   let bar!: HTMLDivElement;
-  const [problem, setProblem] = createSignal<string | null>(null);
   const [isSilencing, setSilencing] = createSignal(false);
   const silences = () => props.data.silences().filter(({ id }) => props.alert.silencedBy.includes(id));
   /** Users end wider and weekly silences in the list of silences. */
   const ownSilences = () => silences().filter(({ hosts, weekly }) => hosts.join() === props.alert.hostId && !weekly);
-  async function endSilences(): Promise<void> {
-    for (const id of ownSilences().map((each) => each.id))
-      await props.data.change('DELETE /api/v1/silences/{id}', { params: { id } }, setProblem);
-  }
-  async function undo(): Promise<void> {
-    await props.data.change('POST /api/v1/alerts/unacknowledge', { body: { id: props.alert.id } }, setProblem);
+  const undo = () => request('POST /api/v1/alerts/unacknowledge', { body: { id: props.alert.id } });
+  function keepFocus(): void {
     // The button that had the focus is gone.
     if (document.activeElement === document.body) bar.querySelector('button')?.focus();
   }
   return (
-    <Show when={props.alert.state !== 'ended'} fallback={<EndedActions alert={props.alert} data={props.data} />}>
+    <Show when={props.alert.state !== 'ended'} fallback={<EndedActions alert={props.alert} />}>
       <div class="alert-actions" ref={bar}>
         <Acknowledge alerts={[props.alert]} />
         <Show when={may('operator')}>
-          <button type="button" onClick={() => (ownSilences().length > 0 ? void endSilences() : setSilencing(true))}>
-            {ownSilences().length > 0 ? 'End silence' : 'Silence…'}
-          </button>
-          <Accept alert={props.alert} data={props.data} />
+          <SilenceButton own={ownSilences()} label="Silence…" onSilence={() => setSilencing(true)} />
+          <Accept alert={props.alert} />
         </Show>
         <Show when={props.alert.labels['job']}>
           <Forget alert={props.alert} />
@@ -118,14 +116,13 @@ export function AlertActions(props: { alert: Alert; data: AlertsData }) {
         <p>
           <span role="status">{statusOf(props.alert, endOf(silences()))}</span>
           <Show when={may('operator') && props.alert.acknowledged}>
-            <button type="button" class="plain" onClick={() => void undo()}>
+            <ChangeButton class="plain" send={undo} onDone={keepFocus}>
               Undo
-            </button>
+            </ChangeButton>
           </Show>
         </p>
-        <Problem text={problem()} />
         <Show when={isSilencing()}>
-          <SilenceDialog alert={props.alert} data={props.data} onClose={() => setSilencing(false)} />
+          <SilenceDialog alert={props.alert} onClose={() => setSilencing(false)} />
         </Show>
       </div>
     </Show>
@@ -133,13 +130,8 @@ export function AlertActions(props: { alert: Alert; data: AlertsData }) {
 }
 
 export function AdminActions(props: { alert: Alert; data: AlertsData }) {
-  const [problem, setProblem] = createSignal<string | null>(null);
   const [draft, setDraft] = createSignal<RuleDraft | null>(null);
-  const end = () => void props.data.change('POST /api/v1/alerts/end', { body: { id: props.alert.id } }, setProblem);
-  function close(): void {
-    setDraft(null);
-    void props.data.load();
-  }
+  const end = () => request('POST /api/v1/alerts/end', { body: { id: props.alert.id } });
   return (
     <Show when={may('admin') && props.alert.ruleNow !== null}>
       <p class="links">
@@ -147,14 +139,13 @@ export function AdminActions(props: { alert: Alert; data: AlertsData }) {
           Edit rule
         </button>
         <Show when={props.alert.state !== 'ended' && canEnd(props.alert)}>
-          <button type="button" title="For a scrape job, a disk or a host that is gone on purpose" onClick={end}>
+          <ChangeButton title="For a scrape job, a disk or a host that is gone on purpose" send={end}>
             End
-          </button>
+          </ChangeButton>
         </Show>
       </p>
-      <Problem text={problem()} />
       <Show when={draft()} keyed>
-        {(start) => <RuleDialog start={start} onClose={close} />}
+        {(start) => <RuleDialog start={start} onClose={() => setDraft(null)} />}
       </Show>
     </Show>
   );

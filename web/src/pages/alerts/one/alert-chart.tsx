@@ -1,5 +1,8 @@
 // The small chart of an open alert.
-import { createMemo, createResource, createSignal, onCleanup, Show } from 'solid-js';
+import { createMemo, Show } from 'solid-js';
+import { lastValue } from '../../../answers/answer.ts';
+import { AnswerNote } from '../../../answers/answered.tsx';
+import { createAnswer } from '../../../answers/read.ts';
 import { type SparkData, Sparkline } from '../../../charts/sparkline.tsx';
 import { ExploreLink } from '../../../panels/explore-link.tsx';
 import { request } from '../../../parts/api.ts';
@@ -13,12 +16,10 @@ const SECONDS = 900;
 const STEP_MS = 10_000;
 
 /** The points of the series of the alert, or else of its host. If there is none, and the query returns just one series, uses that one. */
-async function queryPoints(query: string, { hostId, labels }: Alert) {
+async function queryPoints(query: string, { hostId, labels }: Pick<Alert, 'hostId' | 'labels'>, signal: AbortSignal) {
   const end = Math.floor(Date.now() / STEP_MS) * (STEP_MS / 1000);
   const range = { query, start: String(end - SECONDS), end: String(end), step: '10' };
-  const { data } = await request('POST /prometheus/api/v1/query_range', { form: range }).catch(() => ({
-    data: { result: [] },
-  }));
+  const { data } = await request('POST /prometheus/api/v1/query_range', { form: range, signal });
   const isOwn = ([name, value]: [string, string]) => name === '__name__' || labels[name] === value;
   const ofHost =
     data.result.find(({ metric }) => Object.entries(metric).every(isOwn)) ??
@@ -29,32 +30,36 @@ async function queryPoints(query: string, { hostId, labels }: Alert) {
 
 /** The last 15 minutes of the rule's value. If the rule looks ahead, its window and the forecast. */
 export function AlertChart(props: { alert: Alert }) {
-  const [turn, setTurn] = createSignal(0);
-  const timer = setInterval(() => setTurn((before) => before + 1), STEP_MS);
-  onCleanup(() => clearInterval(timer));
   const [span, ahead] = [
     () => secondsOf(props.alert.ruleNow?.window ?? ''),
     () => secondsOf(props.alert.ruleNow?.ahead ?? ''),
   ];
   const threshold = () => props.alert.ruleNow?.threshold;
-  const [points] = createResource(
-    () => [turn()],
-    async () => {
+  const points = createAnswer({
+    name: 'values of an alert',
+    input: () => ({ id: props.alert.id, rule: JSON.stringify(props.alert.ruleNow) }),
+    everyMs: STEP_MS,
+    async ask(_, signal) {
       const { fn = 'avg', promql } = props.alert.ruleNow ?? {};
-      if (promql !== undefined) return queryPoints(promql, props.alert);
+      if (promql !== undefined) return queryPoints(promql, props.alert, signal);
       const { selector, hosts } = seriesOf(props.alert);
       const range =
         ahead() === 0
           ? { step: '10s', start: '-15m' }
           : { step: `${Math.ceil(span() / 12)}s`, start: `-${Math.ceil(3 * span())}s` };
       const query = { metric: selector, fn, hosts: hosts.join(), ...range };
-      const { series } = await request('GET /api/v1/aggregate', { query }).catch(() => ({ series: [] }));
+      const { series, ...completeness } = await request('GET /api/v1/aggregate', { query, signal });
       const [{ timestamps, values } = { timestamps: [], values: [] }] = series;
-      return { times: timestamps.map((time) => time / 1000), values, end: (timestamps.at(-1) ?? 0) / 1000 };
+      return {
+        ...completeness,
+        times: timestamps.map((time) => time / 1000),
+        values,
+        end: (timestamps.at(-1) ?? 0) / 1000,
+      };
     },
-  );
+  });
   const data = createMemo((): SparkData => {
-    const past = points.latest ?? { times: [], values: [], end: 0 };
+    const past = lastValue(points()) ?? { times: [], values: [], end: 0 };
     const forecast =
       ahead() === 0 ? undefined : forecastOf(past, { window: span(), ahead: ahead(), threshold: threshold() ?? 0 });
     return forecast === undefined ? past : { ...past, forecast, end: forecast.to[0] };
@@ -62,31 +67,34 @@ export function AlertChart(props: { alert: Alert }) {
   const isShare = () => props.alert.ruleNow?.metric.includes('.utilization') === true;
   const top = () => (!isShare() && Math.max(0, threshold() ?? 0, ...data().values.map((value) => value || 0))) || 1;
   return (
-    <div class="alert-chart">
-      <p class="alert-axis muted small">
-        <span>{(isShare() ? percent : shortNumber)(top())}</span>0
-      </p>
-      <ExploreLink
-        spec={specOf(props.alert, STEP_MS / 1000)}
-        when={ahead() === 0 ? SECONDS : 3 * span()}
-        about={props.alert.rule}
-      />
-      <Sparkline
-        data={data}
-        seconds={data().forecast === undefined ? SECONDS : data().end - (data().times[0] ?? 0)}
-        top={top()}
-        {...(threshold() === undefined ? {} : { threshold: threshold() as number })}
-        label={`${props.alert.text}: ${data().forecast === undefined ? 'last 15 minutes' : 'trend and forecast'}`}
-      />
-      <Show when={ahead() === 0}>
-        <p class="muted small">Last 15 minutes</p>
-      </Show>
-      <Show when={data().forecast?.reaches}>
-        <p class="muted small">
-          At this rate, {isShare() && threshold() === 1 ? 'full' : 'at the threshold'} around{' '}
-          {whenText(data().end * 1000)}
+    <>
+      <AnswerNote answer={points()} what="the values" />
+      <div class="alert-chart" data-answer={points().state}>
+        <p class="alert-axis muted small">
+          <span>{(isShare() ? percent : shortNumber)(top())}</span>0
         </p>
-      </Show>
-    </div>
+        <ExploreLink
+          spec={specOf(props.alert, STEP_MS / 1000)}
+          when={ahead() === 0 ? SECONDS : 3 * span()}
+          about={props.alert.rule}
+        />
+        <Sparkline
+          data={data}
+          seconds={data().forecast === undefined ? SECONDS : data().end - (data().times[0] ?? 0)}
+          top={top()}
+          {...(threshold() === undefined ? {} : { threshold: threshold() as number })}
+          label={`${props.alert.text}: ${data().forecast === undefined ? 'last 15 minutes' : 'trend and forecast'}`}
+        />
+        <Show when={ahead() === 0}>
+          <p class="muted small">Last 15 minutes</p>
+        </Show>
+        <Show when={data().forecast?.reaches}>
+          <p class="muted small">
+            At this rate, {isShare() && threshold() === 1 ? 'full' : 'at the threshold'} around{' '}
+            {whenText(data().end * 1000)}
+          </p>
+        </Show>
+      </div>
+    </>
   );
 }

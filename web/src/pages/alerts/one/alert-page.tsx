@@ -1,14 +1,16 @@
 // The page of one alert, in the order in which somebody who was woken asks: what is broken, why, and who knows of it.
-import { createEffect, createMemo, createResource, Show } from 'solid-js';
+import { createEffect, createMemo, Show } from 'solid-js';
 import { linkMark } from '../../../../../src/core/alerts/messages/link-mark.ts';
+import { lastValue } from '../../../answers/answer.ts';
+import { AnswerNote } from '../../../answers/answered.tsx';
+import { createRouteAnswer } from '../../../answers/read.ts';
 import { Named } from '../../../explain/alert-changes.tsx';
 import { hostPath, link, query } from '../../../frame/address.ts';
 import { setTitle } from '../../../frame/title.ts';
-import { request } from '../../../parts/api.ts';
 import { labelsText } from '../../../parts/form-dialog.tsx';
 import { duration, whenText } from '../../../parts/format.ts';
 import { browserNow } from '../../../parts/now.ts';
-import { activeAlerts, type Alert, isComplete, isLoaded, pastAlerts } from '../../../store/alerts.ts';
+import { activeAlerts, type Alert, alertsAnswer, pastAlerts } from '../../../store/alerts.ts';
 import { hostName } from '../../../store/host.ts';
 import { serverNow } from '../../../stream/connection.ts';
 import { alertAddress } from '../alert-address.ts';
@@ -36,10 +38,10 @@ function timeText({ state, firedMs, beganMs, sinceMs }: Alert): string {
 }
 
 function Subject(props: { alert: Alert }) {
-  const [check] = createResource(
-    () => isAboutCheck(props.alert) && props.alert.hostId,
-    (name) => request('GET /api/v1/checks/{name}', { params: { name } }).catch(() => undefined),
-  );
+  const answer = createRouteAnswer('GET /api/v1/checks/{name}', {
+    call: () => (isAboutCheck(props.alert) ? { params: { name: props.alert.hostId } } : null),
+  });
+  const check = () => lastValue(answer());
   function path(): string {
     const { id, host, state } = props.alert;
     if (host === '') return subjectPath(props.alert);
@@ -48,8 +50,8 @@ function Subject(props: { alert: Alert }) {
   return (
     <Show when={path()}>
       <p>
-        <a href={link(path())}>Open {check.latest?.title || hostName(props.alert.hostId)}</a>{' '}
-        <span class="muted">{check.latest?.url}</span>
+        <a href={link(path())}>Open {check()?.title || hostName(props.alert.hostId)}</a>{' '}
+        <span class="muted">{check()?.url}</span>
       </p>
     </Show>
   );
@@ -70,8 +72,10 @@ function Head(props: { alert: Alert; data: AlertsData }) {
       <p class="alert-facts">
         <Severity of={props.alert.severity} />
         <Show when={state() !== 'firing'}>
-          <span class="pill" data-tone={isOver() ? 'ok' : undefined}>
-            {state() === 'ended' ? `✓ ended at ${whenText(props.alert.sinceMs)}` : state()}
+          <span class="pill" data-tone={isOver() && !props.alert.endNote ? 'ok' : undefined}>
+            {state() === 'ended'
+              ? `${props.alert.endNote ? '' : '✓ '}ended at ${whenText(props.alert.sinceMs)}`
+              : state()}
           </span>
         </Show>
         <span class="muted">{timeText(props.alert)}</span>
@@ -110,7 +114,7 @@ function Known(props: { alert: Alert }) {
   const data = createAlertsData();
   createEffect(() => setTitle(props.alert.text));
   return (
-    <div class="alert-page" data-state={props.alert.state}>
+    <div class="alert-page" data-state={props.alert.state} data-answer={alertsAnswer().state}>
       <div class="alert-head">
         <Head alert={props.alert} data={data} />
         <AlertActions alert={props.alert} data={data} />
@@ -149,20 +153,16 @@ function Known(props: { alert: Alert }) {
 /** The link in a message also names the host or the check, and the time (src/core/alerts/messages/facts.ts). */
 function Unknown() {
   const firedMs = () => (/^\d{13}$/.test(query('at') ?? '') ? Number(query('at')) : serverNow());
+  const isComplete = () => alertsAnswer().state === 'fresh';
+  const isLoaded = () => alertsAnswer().state !== 'loading';
   return (
     <section class="card empty">
       <h1>
-        {isComplete()
-          ? 'This alert is no longer listed'
-          : isLoaded()
-            ? 'This alert is not known now'
-            : 'Asking the brokers …'}
+        {isComplete() ? 'This alert is no longer listed' : isLoaded() ? 'This alert is not known now' : 'Loading…'}
       </h1>
       <Show when={isLoaded()}>
         <p class="muted">
-          {isComplete()
-            ? 'It is not active, and not among the last alerts that ended.'
-            : 'The brokers are catching up or have no leader, so it may still be active.'}
+          {isComplete() ? 'It is not active, and not among the last alerts that ended.' : 'It may still be active.'}
         </p>
         <p class="ways-out">
           <Show when={query('host')}>
@@ -184,8 +184,11 @@ function Unknown() {
 export function AlertPage(props: { id: string }) {
   const found = createMemo(() => [...activeAlerts(), ...pastAlerts()].find(({ id }) => linkMark(id) === props.id));
   return (
-    <Show when={found()} fallback={<Unknown />}>
-      {(alert) => <Known alert={alert()} />}
-    </Show>
+    <>
+      <AnswerNote answer={alertsAnswer()} what="the alerts" />
+      <Show when={found()} fallback={<Unknown />}>
+        {(alert) => <Known alert={alert()} />}
+      </Show>
+    </>
   );
 }

@@ -1,11 +1,13 @@
 // The parts about why an alert fires: its likely cause with the evidence, what changed, its log lines, and what it causes in turn.
-import { createMemo, createResource, For, Show } from 'solid-js';
+import { createMemo, For, Show } from 'solid-js';
 import { urgencyOf } from '../../../../../src/core/base/severity.ts';
 import { beforeAndDuring } from '../../../../../src/core/features/explain/shown-values.ts';
+import { lastValue } from '../../../answers/answer.ts';
+import { noteOf } from '../../../answers/answered.tsx';
+import { createRouteAnswer } from '../../../answers/read.ts';
 import { Named } from '../../../explain/alert-changes.tsx';
 import { namesOf } from '../../../explain/change-list.tsx';
 import { hostPath, link } from '../../../frame/address.ts';
-import { request } from '../../../parts/api.ts';
 import { count, whenText } from '../../../parts/format.ts';
 import { activeAlerts, type Alert, pastAlerts } from '../../../store/alerts.ts';
 import { hostName } from '../../../store/host.ts';
@@ -13,7 +15,7 @@ import { may } from '../../../store/session.ts';
 import { alertAddress } from '../alert-address.ts';
 import { findingsOf } from '../alert-cause.ts';
 import { aroundPath, isAboutCheck, rangeAround } from '../alert-facts.ts';
-import { LineList, withLines } from '../log-lines.tsx';
+import { createLines, LineList } from '../log-lines.tsx';
 import { createPaging } from '../long-list.tsx';
 import { Severity } from '../severity.tsx';
 import { Part } from './part.tsx';
@@ -92,11 +94,10 @@ export function Cause(props: { alert: Alert }) {
   const findings = () => [...(props.alert.cause ? [] : ['No cause found']), ...findingsOf(props.alert)];
   const neighbours = createMemo(() => othersOf(props.alert).filter((other) => isNeighbour(props.alert, other)));
   const simultaneous = createMemo(() => simultaneousOf(props.alert));
-  const lineKey = createMemo(
-    () =>
-      may('operator') && props.alert.cause && `${props.alert.id} ${props.alert.cause.text} ${props.alert.logLineCount}`,
+  const whole = createLines(
+    () => props.alert,
+    () => Boolean(props.alert.cause),
   );
-  const [whole] = createResource(lineKey, () => withLines(props.alert.id).catch(() => undefined));
   return (
     <Show when={props.alert.firedMs > 0}>
       <Part title="Likely cause">
@@ -105,7 +106,7 @@ export function Cause(props: { alert: Alert }) {
             {(id) => <a href={link(alertAddress({ id: id() }))}>{findings()[0]}</a>}
           </Show>
         </p>
-        <Show when={lineKey() && whole.latest?.cause?.line}>{(line) => <p class="telling-line">{line()}</p>}</Show>
+        <Show when={lastValue(whole())?.cause?.line}>{(line) => <p class="telling-line">{line()}</p>}</Show>
         <Show when={findings().length > 1}>
           <p class="alert-changes">
             <Named text={findings().slice(1).join(' ')} />
@@ -137,23 +138,20 @@ export function Changes(props: { alert: Alert }) {
     const waited = props.alert.waitsFor?.map(({ host }) => host) ?? [];
     return [...new Set([ownHost(props.alert), ...waited])].filter(Boolean).join();
   });
-  const question = createMemo(() => hosts() && `${hosts()} ${props.alert.state}`);
-  const [noted] = createResource(
-    () => question() || undefined,
-    () => {
+  const noted = createRouteAnswer('GET /api/v1/annotations', {
+    call() {
       const { beganMs, sinceMs, state } = props.alert;
       const start = String(beganMs - HOURS_BEFORE * 3_600_000);
-      const query = { start, hosts: hosts(), ...(state === 'ended' && { end: `${sinceMs}` }) };
-      return request('GET /api/v1/annotations', { query }).catch(() => null);
+      return hosts() === ''
+        ? null
+        : { query: { start, hosts: hosts(), ...(state === 'ended' && { end: `${sinceMs}` }) } };
     },
-  );
+  });
+  const all = () => lastValue(noted())?.annotations ?? [];
   // With a limit, the route would leave out the changes of agents first, even the newest.
-  const annotations = () => noted.latest?.annotations.slice(0, SHOWN) ?? [];
-  function remark(): string {
-    if (noted.latest === null) return 'Upgrades and deploys could not be read.';
-    if ((noted.latest?.annotations.length ?? 0) > SHOWN) return 'There are more changes.';
-    return noted.latest?.complete === false ? `Changes may be missing: ${noted.latest.incompleteReason}.` : '';
-  }
+  const annotations = () => all().slice(0, SHOWN);
+  const remark = () =>
+    noteOf(noted(), 'the upgrades and deploys') || (all().length > SHOWN ? 'There are more changes.' : '');
   function allPath(): string {
     const { host, explanation } = props.alert;
     if (host === '' || explanation === null) return aroundPath(suspectOf(props.alert), props.alert);

@@ -1,12 +1,12 @@
 // Who was told of an alert, who has acknowledged it, and who is next.
-import { createSignal, Index, Show } from 'solid-js';
+import { Index, Show } from 'solid-js';
 import type { Json } from '../../../../../src/actors/base/api/table/json.ts';
-import { request } from '../../../parts/api.ts';
+import { lastValue } from '../../../answers/answer.ts';
+import { noteOf } from '../../../answers/answered.tsx';
+import { createRouteAnswer } from '../../../answers/read.ts';
 import { spanText, whenText } from '../../../parts/format.ts';
-import { createLoader } from '../../../parts/loader.ts';
-import { poll } from '../../../parts/poll.ts';
 import { activeAlerts, type Alert } from '../../../store/alerts.ts';
-import { receiversIn } from '../alert-facts.ts';
+import { failureOfReceiver, receiversIn } from '../alert-facts.ts';
 import type { AlertsData } from '../alerts-data.ts';
 import { Part } from './part.tsx';
 
@@ -41,12 +41,9 @@ function noteText({ acknowledged }: Alert): string | undefined {
 
 function stepsOf(alert: Alert, data: AlertsData, fates: readonly Fate[]): Step[] {
   const { to, notified, refusedBy, notifiedOfEnd, deliveries = [], acknowledged, unacknowledged, nextOnDuty } = alert;
-  const receiverOf = (name: string) => data.receivers()?.find((receiver) => receiver.name === name);
+  const receiverOf = (name: string) => data.receivers().find((receiver) => receiver.name === name);
   const about = (who: string) => ({ who, what: receiverOf(who) ? `by ${receiverOf(who)?.kind}` : '' });
-  const failureOf = (name: string) =>
-    activeAlerts().find(
-      ({ rule, hostId, state }) => rule === 'receiver-failing' && hostId === name && state !== 'recovering',
-    )?.text;
+  const failureOf = (name: string) => failureOfReceiver(name, activeAlerts())?.text;
   const past: Step[] = receiversIn(notified).map((name) => ({
     ...about(name),
     atMs: deliveries.find(({ receiver }) => receiver === name)?.atMs,
@@ -115,16 +112,17 @@ function hindranceOf({ state, ruleNow, hold }: Alert): string {
 }
 
 export function Told(props: { alert: Alert; data: AlertsData }) {
-  const [fate, setFate] = createSignal<Json<'AlertFate'>>();
-  const loader = createLoader(() => request('GET /api/v1/alerts/explain', { query: { id: props.alert.id } }), setFate);
-  poll(() => EVERY_MS, loader.load);
-  const steps = () => stepsOf(props.alert, props.data, fate()?.id === props.alert.id ? (fate()?.receivers ?? []) : []);
+  const fate = createRouteAnswer('GET /api/v1/alerts/explain', {
+    call: () => ({ query: { id: props.alert.id } }),
+    everyMs: EVERY_MS,
+  });
+  const steps = () => stepsOf(props.alert, props.data, lastValue(fate())?.receivers ?? []);
   const isUnheard = () => props.alert.notified.length + props.alert.notifiedOfEnd.length + props.alert.to.length === 0;
   const remark = () =>
     [
       isUnheard() && props.alert.heldBy === '' ? 'Nobody was told.' : '',
       hindranceOf(props.alert),
-      loader.error() === null ? '' : 'The reasons cannot be loaded.',
+      noteOf(fate(), 'the reasons'),
     ]
       .join(' ')
       .trim();

@@ -25,7 +25,8 @@ const LABELS: Readonly<Record<string, string>> = {
 /** Throws an error of the API again, with the labels of this form in the place of its fields. A host may be named `mail.to`, too. */
 export function throwWithLabels(error: unknown): never {
   const field = /(?<=^|write |both | and )mail\.(server|port|security|user|password|from|to)(?= )/g;
-  throw new Error(messageOf(error).replaceAll(field, (_, name: string) => LABELS[name] ?? name));
+  const message = messageOf(error).replaceAll(field, (_, name: string) => LABELS[name] ?? name);
+  throw message === messageOf(error) ? error : new Error(message);
 }
 
 /** @param to the first recipient of a new receiver. */

@@ -1,6 +1,8 @@
 // The dialog for a receiver: where its messages go, which alerts it gets, and when.
 import { createSignal, For, Show } from 'solid-js';
 import { createStore } from 'solid-js/store';
+import { createChange } from '../../../answers/change.ts';
+import { createSaver } from '../../../answers/save-document.ts';
 import { dashboardUrl } from '../../../frame/address.ts';
 import { type Json, messageOf, request } from '../../../parts/api.ts';
 import { Checkbox } from '../../../parts/checkbox.tsx';
@@ -39,6 +41,13 @@ const KINDS: Readonly<Partial<Record<Kind, readonly [name: string, url: string, 
   rotation: ['Rotation of other receivers', ''],
 };
 
+const LABELS = {
+  after: '“Send only after”',
+  repeat: '“Remind every”',
+  url: 'The URL',
+  dashboard: 'The address of the dashboard',
+};
+
 /** One list: without the braces that an item may have. */
 const matchersText = (matchers: readonly string[]): string =>
   matchers.map((text) => text.trim().replace(/^\{(.*?),?\s*\}$/s, '$1')).join(', ');
@@ -54,29 +63,33 @@ export function receiverName(typed: string): string {
 export const mailAddressIn = (text: string): string =>
   /^(?:mailto:)?([^\s@:/?]+@[^\s:/?]+)$/.exec(text.trim())?.[1] ?? '';
 
+export const createReceiverSaver = () =>
+  createSaver('a receiver', (name) => request('GET /api/v1/alerts/receivers/{name}', { params: { name } }));
+
+/** A receiver that refuses a test message has the same code as an outage of the brokers, but its reason is what the user wants to see. */
+export function throwRefusal(error: unknown): never {
+  throw new Error(messageOf(error));
+}
+
 /** Sends a test message with what the form has now. */
 function TestButton(props: { send: () => Promise<unknown> }) {
-  const [result, setResult] = createSignal<{ readonly text: string; readonly tone?: string }>({ text: '' });
-  let isSending = false;
-  async function test(form: HTMLFormElement | null): Promise<void> {
-    if (isSending || form?.reportValidity() === false) return;
-    isSending = true;
-    setResult({ text: 'Sending …' });
-    try {
-      await props.send();
-      setResult({ text: 'The test message was accepted. Nothing is saved yet.', tone: 'ok' });
-    } catch (error) {
-      setResult({ text: messageOf(error), tone: 'bad' });
-    }
-    isSending = false;
+  const test = createChange(() => props.send());
+  const [wasSent, setSent] = createSignal(false);
+  async function press(form: HTMLFormElement | null): Promise<void> {
+    if (form?.reportValidity() !== false && (await test.run())) setSent(true);
+  }
+  function result(): readonly [text: string, tone?: string] {
+    if (test.isUnderWay()) return ['Sending …'];
+    if (test.problem() !== null) return [test.problem() ?? '', 'bad'];
+    return wasSent() ? ['The test message was accepted. Nothing is saved yet.', 'ok'] : [''];
   }
   return (
     <div class="receiver-test">
-      <button type="button" onClick={(event) => void test(event.currentTarget.form)}>
+      <button type="button" aria-busy={test.isUnderWay()} onClick={(event) => void press(event.currentTarget.form)}>
         Send a test
       </button>
-      <span role="status" data-tone={result().tone}>
-        {result().text}
+      <span role="status" data-tone={result()[1]}>
+        {result()[0]}
       </span>
     </div>
   );
@@ -147,7 +160,7 @@ function createReceiverForm(before: Receiver | undefined, props: { name: string;
   });
 
   const address = () => ({
-    dashboard: form.dashboard,
+    ...(form.kind !== 'heartbeat' && { dashboard: form.dashboard }),
     ...(isMail() ? { mail: mail.body() } : form.url !== '' && { url: form.url.trim() }),
     ...(form.kind !== '' && { kind: form.kind as Kind }),
     ...(form.secret !== '' && { secret: form.secret }),
@@ -157,10 +170,10 @@ function createReceiverForm(before: Receiver | undefined, props: { name: string;
     ...(form.kind === before?.kind && before.alertmanager && { alertmanager: before.alertmanager }),
   });
 
-  function call() {
+  function call(version = before?.version ?? 0) {
     // With the version, the brokers keep the fields that the dialog does not send.
     const body: Json<'NewReceiver'> = {
-      version: before?.version ?? 0,
+      version,
       ...(form.kind === 'rotation' ? { rotation: rotation.body() } : address()),
       ...(form.kind !== 'heartbeat' && routing()),
     };
@@ -196,17 +209,21 @@ export function ReceiverDialog(props: {
   const before = props.before && { ...props.before };
   const { form, setForm, bound, isFallback, setFallback, hasLogLines, setLogLines, hours, rotation, ...draft } =
     createReceiverForm(before, props);
-  async function save(): Promise<Json<'SavedReceiver'>> {
-    if (before === undefined && props.all.some(({ name }) => name === draft.name()))
-      throw new Error(`There is already a receiver ${draft.name()}. Choose another name.`);
-    return request('PUT /api/v1/alerts/receivers/{name}', draft.call()).catch(throwWithLabels);
-  }
+  const saveAs = createReceiverSaver();
+  const put = (version: number) => request('PUT /api/v1/alerts/receivers/{name}', draft.call(version));
+  const save = () => saveAs(draft.name(), before?.version ?? 0, put).catch(throwWithLabels);
   const about = () => (form.kind === '' ? undefined : KINDS[form.kind as Kind]);
   const others = () =>
     props.all.flatMap(({ name, kind }) => (kind === 'heartbeat' || name === draft.name() ? [] : name));
 
   return (
-    <FormDialog title={before?.name ?? 'New receiver'} action="Save receiver" save={save} onClose={props.onClose}>
+    <FormDialog
+      title={before?.name ?? 'New receiver'}
+      action="Save receiver"
+      save={save}
+      labels={LABELS}
+      onClose={props.onClose}
+    >
       <div class="pair">
         <Show when={before === undefined}>
           <Field label="Name" hint="ops" required {...bound('name')} />
@@ -234,7 +251,9 @@ export function ReceiverDialog(props: {
         {(label) => <Field label={label()} type="password" hint={before ? 'unchanged' : ''} {...bound('secret')} />}
       </Show>
       <TestButton
-        send={() => request('POST /api/v1/alerts/receivers/{name}/try', draft.call()).catch(throwWithLabels)}
+        send={() =>
+          request('POST /api/v1/alerts/receivers/{name}/try', draft.call()).catch(throwRefusal).catch(throwWithLabels)
+        }
       />
       <Show
         when={form.kind !== 'heartbeat'}

@@ -1,7 +1,12 @@
 // The list of receivers, and the form for a new one.
 import { createSignal, For, Show } from 'solid-js';
 import { hoursText, rotationText } from '../../../../../src/core/alerts/on-call/duty-text.ts';
+import { combine, mapAnswer } from '../../../answers/answer.ts';
+import { Answered } from '../../../answers/answered.tsx';
+import { createChange } from '../../../answers/change.ts';
 import { dashboardUrl } from '../../../frame/address.ts';
+import { request } from '../../../parts/api.ts';
+import { ChangeButton } from '../../../answers/change-button.tsx';
 import { selectorText } from '../../../parts/form-dialog.tsx';
 import { count, spanText } from '../../../parts/format.ts';
 import { activeAlerts } from '../../../store/alerts.ts';
@@ -9,7 +14,9 @@ import { DeleteButton } from '../../../parts/delete-button.tsx';
 import { Problem } from '../../../parts/problem.tsx';
 import { may } from '../../../store/session.ts';
 import type { AlertsData, Receiver } from '../alerts-data.ts';
-import { mailAddressIn, ReceiverDialog, receiverName } from './receiver-dialog.tsx';
+import { failureOfReceiver } from '../alert-facts.ts';
+import { dependentsOfReceiver } from '../dependents.ts';
+import { createReceiverSaver, mailAddressIn, ReceiverDialog, receiverName, throwRefusal } from './receiver-dialog.tsx';
 
 /** `critical alerts of db-*, after 15 min, again every 4 h` */
 function routingText(receiver: Receiver): string {
@@ -44,67 +51,72 @@ function routingText(receiver: Receiver): string {
   ].join(', ');
 }
 
-const failureOf = (name: string) =>
-  activeAlerts().find(
-    ({ rule, hostId, state }) => rule === 'receiver-failing' && hostId === name && state !== 'recovering',
-  );
-
 function Words(props: { receiver: Receiver }) {
   return (
     <div class="words">
       <p>{routingText(props.receiver)}</p>
       <Show when={props.receiver.mail}>{(mail) => <p class="small muted">to {mail().to.join(', ')}</p>}</Show>
       <For each={props.receiver.routeTimes}>{(times) => <p class="small muted">The route {times}</p>}</For>
-      <Show when={failureOf(props.receiver.name)}>{(alert) => <p class="small warning">{alert().text}</p>}</Show>
+      <Show when={failureOfReceiver(props.receiver.name, activeAlerts())}>
+        {(alert) => <p class="small warning">{alert().text}</p>}
+      </Show>
       <For each={props.receiver.warnings}>{(warning) => <p class="small warning">{warning}</p>}</For>
     </div>
   );
 }
 
 function Delete(props: { receiver: Receiver; data: AlertsData }) {
-  function question(): string {
-    const { name, rotation, memberOf, alertmanager } = props.receiver;
-    const shifts = memberOf ? ` Its shifts in ${memberOf.join(', ')} go to the next one.` : '';
-    if (rotation)
-      return `Delete the rotation ${name}?${shifts} Those of its receivers that have no filter then get all alerts.`;
-    const routed = alertmanager ? ' The routes of alertmanager.yml send alerts to it.' : '';
-    return `Delete the receiver ${name}?${shifts}${routed}`;
-  }
-  const params = () => ({ name: props.receiver.name });
+  const { receivers, rules } = props.data.answers;
+  const dependents = () =>
+    mapAnswer(combine({ receivers: receivers(), rules: rules() }), (all) =>
+      dependentsOfReceiver(props.receiver, all.receivers.receivers, all.rules.rules),
+    );
   return (
     <DeleteButton
       label={`Delete ${props.receiver.name}`}
-      question={question()}
-      onDelete={() => props.data.change('DELETE /api/v1/alerts/receivers/{name}', { params: params() })}
+      question={`Delete the ${props.receiver.rotation ? 'rotation' : 'receiver'} ${props.receiver.name}?`}
+      dependents={dependents()}
+      onDelete={() => request('DELETE /api/v1/alerts/receivers/{name}', { params: { name: props.receiver.name } })}
     />
   );
 }
 
+function Test(props: { name: string }) {
+  const [isSent, setSent] = createSignal(false);
+  async function send(): Promise<void> {
+    setSent(false);
+    await request('POST /api/v1/alerts/receivers/{name}/test', { params: { name: props.name }, body: {} }).catch(throwRefusal);
+    setSent(true);
+  }
+  return (
+    <ChangeButton class="plain" send={send}>
+      {isSent() ? 'sent' : 'Test'}
+    </ChangeButton>
+  );
+}
+
 export function Receivers(props: { data: AlertsData }) {
-  const [sent, setSent] = createSignal('');
   const [name, setName] = createSignal('');
   const [url, setUrl] = createSignal('');
-  const [problem, setProblem] = createSignal<string | null>(null);
   const [open, setOpen] = createSignal<{ readonly before?: Receiver } | null>(null);
+  const saveAs = createReceiverSaver();
+  const adding = createChange((valid: string) =>
+    saveAs(valid, 0, (version) =>
+      request('PUT /api/v1/alerts/receivers/{name}', {
+        params: { name: valid },
+        body: { url: url(), dashboard: dashboardUrl, version },
+      }),
+    ),
+  );
 
   async function add(event: SubmitEvent): Promise<void> {
     event.preventDefault();
-    const valid = receiverName(name());
-    if (valid === '' || mailAddressIn(url()) !== '') return void setOpen({});
-    // With version 0, a new receiver never replaces one that has the same name.
-    const call = { params: { name: valid }, body: { url: url(), dashboard: dashboardUrl, version: 0 } };
-    if (props.data.receivers()?.some((receiver) => receiver.name === valid))
-      setProblem(`There is already a receiver ${valid}. Press its name to change it.`);
-    else if (await props.data.change('PUT /api/v1/alerts/receivers/{name}', call, setProblem)) clear();
+    if (receiverName(name()) === '' || mailAddressIn(url()) !== '') setOpen({});
+    else if (await adding.run(receiverName(name()))) clear();
   }
   function clear(): void {
     setName('');
     setUrl('');
-  }
-  async function test(receiver: string): Promise<void> {
-    setSent('');
-    const call = { params: { name: receiver }, body: {} };
-    if (await props.data.change('POST /api/v1/alerts/receivers/{name}/test', call, setProblem)) setSent(receiver);
   }
 
   return (
@@ -117,32 +129,34 @@ export function Receivers(props: { data: AlertsData }) {
           </button>
         </Show>
       </header>
-      <For
-        each={props.data.receivers() ?? []}
-        fallback={
-          <p class="empty muted">{props.data.receivers() ? 'There is no receiver yet.' : 'Asking the brokers …'}</p>
-        }
+      <Answered
+        answer={props.data.answers.receivers()}
+        what="the receivers"
+        isNone={({ receivers }) => receivers.length === 0}
+        none={<p class="empty muted">There is no receiver yet.</p>}
       >
-        {(entry) => (
-          <div class="line">
-            <div class="line-name" title={entry.url}>
-              <Show when={may('admin')} fallback={entry.name}>
-                <button type="button" onClick={() => setOpen({ before: entry })}>
-                  {entry.name}
-                </button>
-              </Show>{' '}
-              <span class="pill">{entry.kind}</span>
-            </div>
-            <Words receiver={entry} />
-            <Show when={may('admin')}>
-              <button type="button" class="plain" onClick={() => void test(entry.name)}>
-                {sent() === entry.name ? 'sent' : 'Test'}
-              </button>
-            </Show>
-            <Delete receiver={entry} data={props.data} />
-          </div>
+        {(list) => (
+          <For each={list().receivers}>
+            {(entry) => (
+              <div class="line">
+                <div class="line-name" title={entry.url}>
+                  <Show when={may('admin')} fallback={entry.name}>
+                    <button type="button" onClick={() => setOpen({ before: entry })}>
+                      {entry.name}
+                    </button>
+                  </Show>{' '}
+                  <span class="pill">{entry.kind}</span>
+                </div>
+                <Words receiver={entry} />
+                <Show when={may('admin')}>
+                  <Test name={entry.name} />
+                </Show>
+                <Delete receiver={entry} data={props.data} />
+              </div>
+            )}
+          </For>
         )}
-      </For>
+      </Answered>
       <Show when={may('admin')}>
         <footer>
           <form onSubmit={(event) => void add(event)}>
@@ -163,22 +177,23 @@ export function Receivers(props: { data: AlertsData }) {
               aria-label="URL of the receiver"
               title="A webhook of Slack, Telegram, Discord, Teams, DingTalk, Feishu or WeCom; https://ntfy.sh/TOPIC; an Alertmanager; an e-mail address; or any URL that takes JSON"
             />
-            <button type="submit">Add</button>
+            <button type="submit" aria-busy={adding.isUnderWay()}>
+              Add
+            </button>
           </form>
-          <Problem text={problem()} />
+          <Problem text={adding.problem()} />
         </footer>
       </Show>
       <Show when={open()} keyed>
         {({ before }) => (
           <ReceiverDialog
             before={before}
-            all={props.data.receivers() ?? []}
+            all={props.data.receivers()}
             name={name()}
             url={url()}
             onClose={() => {
               setOpen(null);
               if (before === undefined) clear();
-              void props.data.load();
             }}
           />
         )}

@@ -1,6 +1,8 @@
 // The dialogs for a status page and for a note.
 import { For, Show } from 'solid-js';
 import { createStore } from 'solid-js/store';
+import { takePublicName, withoutAddress } from '../../../../../src/core/features/checks/guess.ts';
+import { createSaver } from '../../../answers/save-document.ts';
 import { type Json, request } from '../../../parts/api.ts';
 import { Checkbox } from '../../../parts/checkbox.tsx';
 import { Field, FormDialog } from '../../../parts/form-dialog.tsx';
@@ -10,30 +12,30 @@ import { type Check, titleOf } from '../checks-data.ts';
 /** The version of a new page is 0. */
 export type PageDraft = Pick<Json<'StatusPage'>, 'name' | 'title' | 'checks' | 'version'>;
 
-export function PageDialog(props: {
-  start: PageDraft;
-  checks: readonly Check[];
-  taken: readonly string[];
-  onClose: () => void;
-}) {
+export function PageDialog(props: { start: PageDraft; checks: readonly Check[]; onClose: () => void }) {
   const { name, title, checks, version } = props.start;
   const labelOf = (check: string): string => titleOf(props.checks.find((one) => one.name === check) ?? { name: check });
   const others = props.checks.filter((check) => !Object.values(checks).includes(check.name));
+  const taken = new Set(Object.keys(checks));
+  const publicNameOf = (check: Check) => takePublicName(withoutAddress(titleOf(check), check.name), taken);
   const rows = [
     ...Object.entries(checks).map(([shown, check]) => ({ check, shown, isOn: true })),
-    ...others.map((check) => ({ check: check.name, shown: titleOf(check), isOn: false })),
+    ...others.map((check) => ({ check: check.name, shown: publicNameOf(check), isOn: false })),
   ];
   const [form, setForm] = createStore({ name, title, rows });
+  const saveAs = createSaver('a status page', (page) =>
+    request('GET /api/v1/status-pages/{name}', { params: { name: page } }),
+  );
 
   async function save(): Promise<readonly string[]> {
     const params = { name: form.name.trim() };
     const chosen = form.rows.filter(({ isOn }) => isOn).map(({ shown, check }) => [shown.trim(), check] as const);
-    if (version === 0 && props.taken.includes(params.name))
-      throw new Error(`There is already a status page ${params.name}. Choose another name.`);
     if (chosen.length === 0) throw new Error('Choose at least one check.');
     if (new Map(chosen).size < chosen.length) throw new Error('Two checks have the same public name. Rename one.');
-    const body = { version, title: form.title.trim(), checks: Object.fromEntries(chosen) };
-    return (await request('PUT /api/v1/status-pages/{name}', { params, body })).warnings;
+    const body = { title: form.title.trim(), checks: Object.fromEntries(chosen) };
+    const put = (expected: number) =>
+      request('PUT /api/v1/status-pages/{name}', { params, body: { ...body, version: expected } });
+    return (await saveAs(params.name, version, put)).warnings;
   }
 
   return (
