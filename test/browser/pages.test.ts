@@ -437,6 +437,7 @@ test('an alert can be silenced before it fires, and the silence can be ended', a
   await page.getByRole('button', { name: 'Silence…' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Silence' }).click();
   await page.getByText('Silenced until').waitFor();
+  page.once('dialog', (question) => void question.accept());
   await page.getByRole('button', { name: 'End silence' }).click();
   await page.getByText('Silenced until').waitFor({ state: 'detached' });
   await page.goBack();
@@ -468,6 +469,7 @@ test('an alert is acknowledged in its row, and a host is silenced on its page', 
   await page.getByText(/^silenced until .*\d\d:\d\d/).waitFor();
   // If any alert is active, the dialog stays open to say which it matches.
   await page.keyboard.press('Escape');
+  page.once('dialog', (question) => void question.accept());
   await page.getByRole('button', { name: 'End silence' }).click();
   await page.getByText(/^silenced until/).waitFor({ state: 'detached' });
 });
@@ -683,12 +685,12 @@ test('a check is added from an address, changed and deleted, and a job gets its 
   agent.kill('SIGKILL');
 
   await page.getByRole('button', { name: 'Watch a scheduled job' }).click();
-  await page.getByLabel('Name').fill('backup');
+  await page.getByLabel('Name').fill('Nightly backup');
   await expectAccessible(page);
   await page.getByRole('button', { name: 'Save check' }).click();
-  const command = await page.locator('[data-check="backup"] code').innerText();
+  const command = await page.locator('[data-check="nightly-backup"] code').innerText();
   assert.ok((await fetch(command.split(' ').at(-1)?.replace('$?', '0') ?? '')).ok);
-  await page.locator('[data-check="backup"][data-state="up"]').waitFor();
+  await page.locator('[data-check="nightly-backup"][data-state="up"]').waitFor();
   await page.getByRole('table', { name: 'Runs' }).getByText('success').waitFor();
   await page.getByRole('button', { name: 'Pause' }).press('Enter');
   await page.locator(':focus', { hasText: 'Resume' }).waitFor();

@@ -18,6 +18,7 @@ import {
   lossFindings,
   type Finding,
   versionFindings,
+  watchFindings,
 } from '../../../web/src/pages/upkeep/findings.ts';
 
 const test = suite('overview');
@@ -267,6 +268,17 @@ test('a group names its members by their reasons only if nothing else differs', 
   const web = { 'container.name': 'web', reason: 'exit code 3' };
   assert.equal(ownLabels(web, [web, { 'container.name': 'db', reason: 'it cannot start' }]), ['web']);
   assert.equal(ownLabels(web, [web, { ...web, reason: 'it cannot start' }]), ['exit code 3']);
+});
+
+test('a heartbeat receiver is green only while its heartbeats are known to arrive', () => {
+  const upkeep = { dashboards: [], backups: [], lastOutage: null, complete: true };
+  const receivers = ['good', 'bad'].map((name) => ({ name, kind: 'heartbeat' }) as Json<'Receiver'>);
+  const failureOf = (name: string) => (name === 'bad' ? 'status 500' : undefined);
+  const tones = (areWatched: boolean, holdsMessages = false) =>
+    watchFindings({ ...upkeep, holdsMessages }, receivers, { areWatched, failureOf })
+      .map(({ tone }) => tone)
+      .join();
+  assert.equal([tones(true), tones(false), tones(true, true)].join(' '), 'ok,bad note,bad bad,bad');
 });
 
 test.run();

@@ -2,13 +2,14 @@
 import { type Accessor, createMemo, type JSX, Show } from 'solid-js';
 import { day, dayAndSecond, timeOfDay } from '../parts/format.ts';
 import { type Answer, lastValue } from './answer.ts';
+import { inLocalTime } from './local-times.ts';
 
 const timeText = (ms: number): string => (day(ms) === day(Date.now()) ? timeOfDay(ms) : dayAndSecond(ms));
 
 /** A sentence about an answer that is failed or old; '' if there is nothing to say. @param what such as "the silences". */
 export function noteOf(answer: Answer<unknown>, what: string): string {
   if (!('reason' in answer) || answer.reason === '') return '';
-  const reason = answer.reason.replace(/\.$/, '');
+  const reason = inLocalTime(answer.reason).replace(/\.$/, '');
   if (answer.state === 'failed') return `Could not load ${what}: ${reason}.`;
   if (answer.sinceMs === null) return `What is shown of ${what} may be old or incomplete: ${reason}.`;
   return `Could not update ${what} since ${timeText(answer.sinceMs)}: ${reason}.`;

@@ -3,6 +3,7 @@ import { createEffect, createMemo, createSignal, Index, type JSX, on, Show } fro
 import { lengthText, outagesNote, runsNote } from '../../../../src/core/features/checks/history-words.ts';
 import { lastValue } from '../../answers/answer.ts';
 import { AnswerNote } from '../../answers/answered.tsx';
+import { inLocalTime } from '../../answers/local-times.ts';
 import { createRouteAnswer } from '../../answers/read.ts';
 import { dayAndSecond, dayAndTime, longDuration } from '../../parts/format.ts';
 import type { Check } from './checks-data.ts';
@@ -92,7 +93,7 @@ export function CheckHistory(props: { check: Check }) {
                   {lengthText(outage().downMs)}
                   {outage().endMs === null && <span data-tone="bad">, so far</span>}
                 </td>
-                <td>{outage().reason || <span class="muted">not known</span>}</td>
+                <td>{inLocalTime(outage().reason) || <span class="muted">not known</span>}</td>
               </tr>
             )}
           </List>

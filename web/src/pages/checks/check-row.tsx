@@ -2,6 +2,7 @@
 import { createMemo, Index, Show } from 'solid-js';
 import { fixed, uptimeText } from '../../../../src/core/base/text/rounding.ts';
 import { type Answer, lastValue } from '../../answers/answer.ts';
+import { inLocalTime } from '../../answers/local-times.ts';
 import { count, dayAndTime, duration, shortDuration, spanText } from '../../parts/format.ts';
 import { browserNow } from '../../parts/now.ts';
 import { serverNow } from '../../stream/connection.ts';
@@ -117,7 +118,7 @@ export function CheckRow(props: {
             <Show when={!props.check.paused} fallback={<b>paused</b>}>
               <b>{props.check.state}</b>
               {props.check.state === 'up' ? ', but ' : ': '}
-              {props.check.reason}
+              {inLocalTime(props.check.reason)}
             </Show>
           </p>
         </Show>

@@ -85,7 +85,9 @@ function Test(props: { name: string }) {
   const [isSent, setSent] = createSignal(false);
   async function send(): Promise<void> {
     setSent(false);
-    await request('POST /api/v1/alerts/receivers/{name}/test', { params: { name: props.name }, body: {} }).catch(throwRefusal);
+    await request('POST /api/v1/alerts/receivers/{name}/test', { params: { name: props.name }, body: {} }).catch(
+      throwRefusal,
+    );
     setSent(true);
   }
   return (
