@@ -1,11 +1,11 @@
 // Creates a token, or a link that logs a colleague in.
 import { createSignal, Show } from 'solid-js';
-import { unlessGone } from '../../answers/change.ts';
 import { dashboardUrl } from '../../frame/address.ts';
-import { ApiError, request } from '../../parts/api.ts';
+import { request } from '../../parts/api.ts';
 import { Field, FormDialog, labelsIn, namesIn } from '../../parts/form-dialog.tsx';
 import { whenText } from '../../parts/format.ts';
 import { Select } from '../../parts/select.tsx';
+import { createTokenCleaner } from './lost-tokens.ts';
 
 export const TITLES = { login: 'Add a colleague', token: 'New token' } as const;
 export type Kind = keyof typeof TITLES;
@@ -19,27 +19,6 @@ export interface Created {
 const PERSON_ROLES = { viewer: 'reads', operator: 'also handles alerts and dashboards', admin: 'does everything' };
 const ROLES = { ...PERSON_ROLES, agent: 'reports metrics', dashboard: 'for one with a public certificate' };
 
-/**
- * Returns a function to call before each attempt to create a token. The secret of a token comes only once. So if an answer was lost,
- * nobody can use that token, and the next attempt revokes it.
- */
-function createCleaner(): (name: string, role: string) => Promise<void> {
-  let last: { name: string; role: string; known: ReadonlySet<string> } | undefined;
-  return async (name, role) => {
-    const { tokens, complete, incompleteReason = '' } = await request('GET /api/v1/tokens');
-    if (!complete) throw new ApiError('UNAVAILABLE', incompleteReason);
-    const lost = tokens.filter(
-      (one) =>
-        last?.known.has(one.id) === false &&
-        one.name === last.name &&
-        one.role === last.role &&
-        (one.isLink || !one.person),
-    );
-    for (const { id } of lost) await request('DELETE /api/v1/tokens/{id}', { params: { id } }).catch(unlessGone);
-    last = { name, role, known: new Set(tokens.map(({ id }) => id)) };
-  };
-}
-
 export function TokenDialog(props: { kind: Kind; onCreated: (created: Created) => void; onClose: () => void }) {
   const isLink = props.kind === 'login';
   const [name, setName] = createSignal('');
@@ -48,7 +27,7 @@ export function TokenDialog(props: { kind: Kind; onCreated: (created: Created) =
   const [hosts, setHosts] = createSignal('');
   const [labels, setLabels] = createSignal('');
   const [runsChecks, setRunsChecks] = createSignal(false);
-  const revokeLost = createCleaner();
+  const revokeLost = createTokenCleaner();
 
   async function create(): Promise<Created> {
     const common = { name: name().trim(), ...(expires().trim() !== '' && { expires: expires() }) };
