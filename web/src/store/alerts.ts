@@ -3,6 +3,7 @@ import { createMemo, createReaction, createRoot } from 'solid-js';
 import { groupBy } from '../../../src/core/base/collections.ts';
 import { rankOf } from '../../../src/core/base/severity.ts';
 import { lastValue } from '../answers/answer.ts';
+import { inLocalTime } from '../answers/local-times.ts';
 import { createAnswer } from '../answers/read.ts';
 import { client, type Json } from '../parts/api.ts';
 import { fetchAlerts } from './long-lists.ts';
@@ -18,10 +19,15 @@ const SILENT_MS = 10_000;
 /** A longer list would hold up live rows, and only requests are compressed. */
 const STREAMED_MAX = 500;
 
-const withCurrentText = (alert: Json<'Alert'>): Alert =>
-  alert.textNow === undefined ? alert : { ...alert, text: alert.textNow, firstText: alert.text };
+/** Only the brokers' own texts get local times. Others have the words and labels of users. */
+function withShownText(alert: Json<'Alert'>): Alert {
+  const { text, textNow, ruleNow, state } = alert;
+  const shown = ruleNow?.metric.startsWith('vedette.') && !ruleNow.promql ? inLocalTime : String;
+  if (textNow === undefined || state === 'ended') return { ...alert, text: shown(text) };
+  return { ...alert, text: shown(textNow), firstText: text };
+}
 
-const shown = (list: Json<'AlertList'>) => ({ ...list, alerts: list.alerts.map(withCurrentText) });
+const shownList = (list: Json<'AlertList'>) => ({ ...list, alerts: list.alerts.map(withShownText), past: list.past.map(withShownText) });
 
 let askedMs = 0;
 let isStreamed = false;
@@ -33,7 +39,7 @@ export const alertsAnswer = createRoot(() =>
     ask() {
       askedMs = Date.now();
       isStreamed = false;
-      return fetchAlerts().then(shown);
+      return fetchAlerts().then(shownList);
     },
     everyMs: () => (isStreamed ? SILENT_MS : EVERY_MS),
     // The title of a hidden tab shows the number of alerts, too.
@@ -65,7 +71,7 @@ function openStream(): void {
       // A list from before the last request could undo the user's change.
       if (client.serverNow() - atMs >= Math.abs(Date.now() - askedMs)) return;
       isStreamed = true;
-      alertsAnswer.take(shown(list));
+      alertsAnswer.take(shownList(list));
     },
     error: onProblem,
   });
