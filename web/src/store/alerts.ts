@@ -27,7 +27,11 @@ function withShownText(alert: Json<'Alert'>): Alert {
   return { ...alert, text: shown(textNow), firstText: text };
 }
 
-const shownList = (list: Json<'AlertList'>) => ({ ...list, alerts: list.alerts.map(withShownText), past: list.past.map(withShownText) });
+const shownList = (list: Json<'AlertList'>) => ({
+  ...list,
+  alerts: list.alerts.map(withShownText),
+  past: list.past.map(withShownText),
+});
 
 let askedMs = 0;
 let isStreamed = false;
@@ -79,13 +83,3 @@ function openStream(): void {
 
 // The first answer tells whether the list is too long for the stream.
 createRoot(() => createReaction(openStream)(alertsAnswer));
-
-// Until the first page and the dialog of a rule use `alertsAnswer`.
-export const isComplete = (): boolean => alertsAnswer().state === 'fresh';
-export const isLoaded = (): boolean => last() !== undefined;
-export const reloadAlerts = alertsAnswer.refresh;
-export const alertsLoader = {
-  load: alertsAnswer.refresh,
-  loadedMs: () => (isLoaded() ? Date.now() : null),
-  error: (answer = alertsAnswer()) => ('reason' in answer && answer.reason) || null,
-};

@@ -89,8 +89,7 @@ export function createChecks(ports: ChecksPorts): Checks {
   const recording = recordVerdicts({ ...ports, verdicts });
 
   /** @param voted the verdict if it is the check of a service. */
-  function verdictOf(named: Named, voted = NEW): Verdict {
-    const [name, stored] = named;
+  function verdictOf([name, stored]: Named, voted = NEW): Verdict {
     const { check } = stored;
     if (check.paused) return PAUSED;
     if (check.kind !== 'job') return voted;
@@ -164,8 +163,7 @@ export function createChecks(ports: ChecksPorts): Checks {
       return same ?? answerOf([name, { ...saved.value, version: saved.version }]);
     },
     async remove(name) {
-      await ports.caughtUp();
-      if (checks().has(name)) await removeUses(name, ports);
+      await removeUses(name, ports);
       const removed = await documents.remove(name);
       await jobs.forget(name);
       return removed;

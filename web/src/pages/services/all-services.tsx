@@ -1,7 +1,7 @@
 // The view "Services" of the page "Targets": the services of all hosts, the worst first.
 import { createMemo, Index } from 'solid-js';
+import { Answered } from '../../answers/answered.tsx';
 import { link, query, setQuery } from '../../frame/address.ts';
-import { Problem } from '../../parts/problem.tsx';
 import { createFleet } from '../../store/fleet.ts';
 import { byTone, serviceThing } from '../overview/watched.ts';
 import { TargetViews } from '../targets/target-views.tsx';
@@ -12,8 +12,7 @@ const GAPS_SHOWN = 20;
 const ROWS_SHOWN = 100;
 
 export function AllServices() {
-  const fleet = createFleet();
-  const data = createCoverage(fleet);
+  const data = createCoverage(createFleet());
   const search = () => query('q') ?? '';
   const found = createMemo(() => {
     const words = search().toLowerCase().split(/\s+/);
@@ -23,7 +22,6 @@ export function AllServices() {
   });
   const things = createMemo(() => found().map(serviceThing).sort(byTone));
   function note(): string {
-    if (fleet.list().state !== 'fresh') return 'Asking the brokers …';
     if (found().length > ROWS_SHOWN) return `${ROWS_SHOWN} of ${found().length} services, the worst first`;
     if (found().length > 0) return 'The services that agents have found';
     return search() ? 'No service matches.' : 'No agent has found a service, such as PostgreSQL, Redis or nginx.';
@@ -43,23 +41,35 @@ export function AllServices() {
           />
         </div>
       </div>
-      <div class="all-services">
-        <Problem text={data.lacking() && `The list is incomplete: ${data.lacking()}.`} />
-        <Gaps data={data} services={found()} most={GAPS_SHOWN} />
-        <section class="card gaps">
-          <h2>{note()}</h2>
-          <Index each={things().slice(0, ROWS_SHOWN)}>
-            {(thing) => (
-              <div class="gap">
-                <a href={link(thing().path)}>{thing().name}</a>
-                <span class="pill" data-tone={thing().tone}>
-                  {thing().state}
-                </span>
-              </div>
-            )}
-          </Index>
-        </section>
-      </div>
+      <Answered
+        answer={data.answer()}
+        what="the services"
+        isNone={() => found().length === 0}
+        none={
+          <section class="card gaps">
+            <h2>{note()}</h2>
+          </section>
+        }
+      >
+        {() => (
+          <div class="all-services">
+            <Gaps data={data} services={found()} most={GAPS_SHOWN} />
+            <section class="card gaps">
+              <h2>{note()}</h2>
+              <Index each={things().slice(0, ROWS_SHOWN)}>
+                {(thing) => (
+                  <div class="gap">
+                    <a href={link(thing().path)}>{thing().name}</a>
+                    <span class="pill" data-tone={thing().tone}>
+                      {thing().state}
+                    </span>
+                  </div>
+                )}
+              </Index>
+            </section>
+          </div>
+        )}
+      </Answered>
     </>
   );
 }

@@ -1,10 +1,10 @@
 // The services of all hosts, with their dismissals and alerts.
 import { createMemo } from 'solid-js';
 import { type Covered, coverageOf } from '../../../../src/core/host/services/coverage.ts';
-import { lastValue } from '../../answers/answer.ts';
+import { combine, lastValue } from '../../answers/answer.ts';
 import { createRouteAnswer } from '../../answers/read.ts';
 import { request } from '../../parts/api.ts';
-import { activeAlerts } from '../../store/alerts.ts';
+import { activeAlerts, alertsAnswer } from '../../store/alerts.ts';
 import type { Fleet } from '../../store/fleet.ts';
 
 const EVERY_MS = 10_000;
@@ -17,10 +17,9 @@ export function createCoverage(fleet: Fleet) {
   const dismissals = createMemo(() => lastValue(stored())?.dismissals);
   return {
     services: createMemo(() => coverageOf(fleet.hosts, dismissals() ?? [], activeAlerts())),
-    dismissals: stored,
+    /** Has the state of `services`. */
+    answer: () => combine({ hosts: fleet.list(), dismissals: stored(), alerts: alertsAnswer() }),
     isLoading: (): boolean => stored().state === 'loading',
-    /** Why the list is incomplete; '' if it is not. */
-    lacking: (): string => ((list = fleet.list()) => ('reason' in list ? list.reason : ''))(),
     async dismiss(chosen: readonly Covered[], dismissed: boolean): Promise<void> {
       const services = chosen.map(({ host, name, port }) => ({ host, name, port }));
       await request('POST /api/v1/services/dismissals', { body: { services, dismissed } });
