@@ -1,11 +1,13 @@
 // Accumulators. src/core/data/compute/cells.ts describes the layout, and why sums are kept with their rounding errors.
 #pragma once
 
+#include <algorithm>
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
 #include <limits>
+#include <utility>
 
 namespace vedette {
 
@@ -75,6 +77,47 @@ inline void AddExtreme(double* known, bool largest, bool none, double value) {
   if (none || (largest ? value > *known : value < *known)) *known = value;
 }
 
+/** Returns the minimum and the maximum. It has no branches, unlike std::minmax_element. */
+inline std::pair<double, double> Extremes(const double* from, const double* to) {
+  double least = *from, most = *from;
+  for (; from < to; from++) {
+    least = *from < least ? *from : least;
+    most = *from > most ? *from : most;
+  }
+  return {least, most};
+}
+
+/** Adds at least one sample of a series. Not for the growth of counters. Only `first` and `last` read the times. */
+inline void AddValues(Kind kind, Cell* cell, const double* times, const double* values, size_t count) {
+  const bool none = cell->samples == 0;
+  cell->samples += count;
+  switch (kind) {
+    case Kind::kCount:
+      return;
+    case Kind::kMin:
+      return AddExtreme(&cell->a, false, none, Extremes(values, values + count).first);
+    case Kind::kMax:
+      return AddExtreme(&cell->a, true, none, Extremes(values, values + count).second);
+    case Kind::kFirst:
+      return AddMoment(cell, false, times[0], values[0], 0, 1);
+    case Kind::kLast:
+      return AddMoment(cell, true, times[count - 1], values[count - 1], 0, 1);
+    case Kind::kQuantile: {
+      const auto [least, most] = Extremes(values, values + count);
+      AddExtreme(&cell->a, false, none, least);
+      return AddExtreme(&cell->b, true, none, most);
+    }
+    case Kind::kStddev:
+      for (size_t n = 0; n < count; n++) {
+        const double square = values[n] * values[n];
+        AddTo(&cell->c, &cell->d, square, ProductError(values[n], values[n], square));
+      }
+      [[fallthrough]];
+    default:
+      AddAll(&cell->a, &cell->b, values, count);
+  }
+}
+
 inline void MergeCell(Kind kind, Cell* into, const Cell& from) {
   if (from.samples == 0) return;
   const bool none = into->samples == 0;
@@ -95,6 +138,7 @@ inline void MergeCell(Kind kind, Cell* into, const Cell& from) {
     default:
       AddTo(&into->a, &into->b, from.a, from.b);
       into->c += from.c;
+      into->d = std::max(into->d, from.d);
   }
 }
 

@@ -11,6 +11,13 @@
 
 namespace vedette {
 
+struct Windows {
+  double end, range, fresh;
+  bool reduces;
+  /** 0 if the job has no windows. */
+  size_t numbers_max;
+};
+
 struct Job {
   Kind kind;
   double quantile;
@@ -27,6 +34,14 @@ struct Job {
   /** 0 returns all groups. */
   int32_t top;
   bool lowest, rest;
+  bool holds_firsts;
+  /** 0 keeps no summaries. */
+  double summary_key;
+  Windows windows;
+};
+
+struct Run {
+  double group, step, from, to, interval, rate;
 };
 
 struct Reduced {
@@ -35,6 +50,10 @@ struct Reduced {
   std::vector<int32_t> sizes;
   std::vector<Bucket> buckets;
   int32_t groups_with_value = 0;
+  std::vector<Run> runs;
+  std::vector<int32_t> series;
+  std::vector<double> numbers;
+  int32_t hosts_done = 0;
 };
 
 /** @returns null, or what is wrong with the job. */

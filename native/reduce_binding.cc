@@ -1,8 +1,8 @@
 // reduce(numbers: Float64Array, slabs: Float64Array[], headers, hosts, schemas, columns, groupOfSeries: Int32Array): Reduced
 //
-// `numbers` contains kind, quantile, startMs, endMs, stepMs, steps, hostGroups, seriesGroups, k (0: all groups), lowest and rest. The names are
-// those of src/core/data/compute/job.ts.
+// `numbers` contains the other fields of the job (src/core/data/compute/job.ts), in the order of `ReadJob`.
 #include <cstring>
+#include <type_traits>
 
 #include "addon.h"
 #include "reduce.h"
@@ -11,7 +11,7 @@ namespace {
 
 using vedette::Bucket;
 
-constexpr size_t kNumbers = 11;
+constexpr size_t kNumbers = 18;
 constexpr size_t kArguments = 7;
 
 template <class Number>
@@ -61,6 +61,9 @@ bool ReadJob(napi_env env, const napi_value* arguments, vedette::Job* job) {
   job->top = Whole(numbers[8]);
   job->lowest = numbers[9] != 0;
   job->rest = numbers[10] != 0;
+  job->holds_firsts = numbers[11] != 0;
+  job->summary_key = Whole(numbers[12]);
+  job->windows = {numbers[13], numbers[14], numbers[15], numbers[16] != 0, static_cast<size_t>(Whole(numbers[17]))};
   return ReadSlabs(env, arguments[1], &job->slabs) && ReadIntegers(env, arguments[2], &job->headers) &&
          ReadIntegers(env, arguments[3], &job->hosts) && ReadIntegers(env, arguments[4], &job->schemas) &&
          ReadIntegers(env, arguments[5], &job->columns) && ReadIntegers(env, arguments[6], &job->group_of_series);
@@ -78,18 +81,29 @@ void Give(napi_env env, napi_value object, const char* name, napi_typedarray_typ
   napi_set_named_property(env, object, name, array);
 }
 
-void GiveIntegers(napi_env env, napi_value object, const char* name, const std::vector<int32_t>& numbers) {
-  Give<int32_t>(env, object, name, napi_int32_array, numbers.size(),
-                [&](int32_t* into) { std::memcpy(into, numbers.data(), numbers.size() * sizeof(int32_t)); });
+/** @param items consist of such numbers. */
+template <class Number, class Item>
+void GiveAll(napi_env env, napi_value object, const char* name, const std::vector<Item>& items) {
+  const size_t bytes = items.size() * sizeof(Item);
+  Give<Number>(env, object, name, std::is_same_v<Number, double> ? napi_float64_array : napi_int32_array, bytes / sizeof(Number),
+               [&](Number* into) { std::memcpy(into, items.data(), bytes); });
+}
+
+void GiveCount(napi_env env, napi_value object, const char* name, int32_t number) {
+  napi_value count;
+  napi_create_int32(env, number, &count);
+  napi_set_named_property(env, object, name, count);
 }
 
 napi_value ToObject(napi_env env, const vedette::Reduced& reduced) {
-  napi_value object, count;
+  napi_value object;
   napi_create_object(env, &object);
-  GiveIntegers(env, object, "groups", reduced.groups);
-  Give<double>(env, object, "cells", napi_float64_array, reduced.cells.size() * vedette::kCell,
-               [&](double* into) { std::memcpy(into, reduced.cells.data(), reduced.cells.size() * sizeof(vedette::Cell)); });
-  GiveIntegers(env, object, "sizes", reduced.sizes);
+  GiveAll<int32_t>(env, object, "groups", reduced.groups);
+  GiveAll<double>(env, object, "cells", reduced.cells);
+  GiveAll<int32_t>(env, object, "sizes", reduced.sizes);
+  GiveAll<double>(env, object, "runs", reduced.runs);
+  GiveAll<int32_t>(env, object, "series", reduced.series);
+  GiveAll<double>(env, object, "numbers", reduced.numbers);
   const std::vector<Bucket>& buckets = reduced.buckets;
   Give<int32_t>(env, object, "buckets", napi_int32_array, buckets.size(), [&](int32_t* into) {
     for (const Bucket& bucket : buckets) *into++ = bucket.number;
@@ -97,8 +111,8 @@ napi_value ToObject(napi_env env, const vedette::Reduced& reduced) {
   Give<double>(env, object, "counts", napi_float64_array, buckets.size(), [&](double* into) {
     for (const Bucket& bucket : buckets) *into++ = bucket.count;
   });
-  napi_create_int32(env, reduced.groups_with_value, &count);
-  napi_set_named_property(env, object, "groupsWithValue", count);
+  GiveCount(env, object, "groupsWithValue", reduced.groups_with_value);
+  GiveCount(env, object, "hostsDone", reduced.hosts_done);
   return object;
 }
 

@@ -21,10 +21,13 @@ struct Slab {
   const double* numbers = nullptr;
   size_t length = 0;
 
-  bool HasHeaders(int32_t count) const { return count >= 0 && static_cast<size_t>(count) <= length / kHeaderNumbers; }
+  bool HasHeaders(int32_t count) const { return count >= 0 && static_cast<size_t>(count) * kHeaderNumbers < length; }
+
+  /** Changes when the slab is reused. Call it only after `HasHeaders`. */
+  double Filling() const { return numbers[length - 1]; }
 
   Header Read(int32_t number) const {
-    const double* at = numbers + length - (static_cast<size_t>(number) + 1) * kHeaderNumbers;
+    const double* at = numbers + length - 1 - (static_cast<size_t>(number) + 1) * kHeaderNumbers;
     const int32_t* words = reinterpret_cast<const int32_t*>(at + 3);
     Header header;
     // Read the number of rows first: that many rows are completely written.

@@ -1,4 +1,5 @@
 // Aggregates computed from a list of samples in the most obvious way, to test the faster functions against.
+import { rateOf } from '../../scenarios/engine/model/rates.ts';
 import type { ReduceRequest } from '../../src/core/data/compute/request.ts';
 
 export interface Sample {
@@ -39,7 +40,8 @@ function groupBy<T>(items: readonly T[], keyOf: (item: T) => string): Map<string
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 const average = (values: readonly number[]): number => sum(values) / values.length;
 
-function reduceSamples({ fn }: ReduceRequest, samples: readonly Sample[], all: readonly Sample[]): number {
+function reduceSamples(request: ReduceRequest, samples: readonly Sample[], all: readonly Sample[]): number {
+  const { fn } = request;
   const values = samples.map(({ value }) => value);
   const valuesAt = (time: number | undefined) =>
     samples.filter((sample) => sample.time === time).map(({ value }) => value);
@@ -64,12 +66,12 @@ function reduceSamples({ fn }: ReduceRequest, samples: readonly Sample[], all: r
       return values.toSorted((a, b) => a - b)[Math.floor(fn.quantile * (values.length - 1))] ?? Number.NaN;
     case 'rate':
     case 'increase':
-      return growth(fn.kind === 'rate', samples, all);
+      return growth(request, samples, all);
   }
 }
 
-/** The growth of each series since the last sample before the step, summed up. */
-function growth(perSecond: boolean, samples: readonly Sample[], all: readonly Sample[]): number {
+/** The growth of each series since the last sample before the step. */
+function growth(request: ReduceRequest, samples: readonly Sample[], all: readonly Sample[]): number {
   const each = [...groupBy(samples, ({ host, series }) => `${host} ${series}`).values()].flatMap((own) => {
     const [first] = own;
     const before = all.filter(
@@ -82,8 +84,8 @@ function growth(perSecond: boolean, samples: readonly Sample[], all: readonly Sa
       const [earlier = 0, later = 0] = [run[at - 1]?.value, run[at]?.value];
       grown += later >= earlier ? later - earlier : later;
     }
-    const seconds = ((run.at(-1)?.time ?? 0) - (run[0]?.time ?? 0)) / 1000;
-    return [perSecond ? grown / seconds : grown];
+    return [{ times: run.map(({ time }) => time), grown }];
   });
-  return each.length === 0 ? Number.NaN : sum(each);
+  if (each.length === 0) return Number.NaN;
+  return request.fn.kind === 'rate' ? rateOf(each, { ...request, stepMs: request.stepMs ?? 0 }) : sum(each.map(({ grown }) => grown));
 }

@@ -3,6 +3,7 @@ import { cached } from '../../../src/core/base/cached.ts';
 import type { Millis } from '../../../src/core/base/ids.ts';
 import { type Expected, UNKNOWN } from './cells.ts';
 import { isLastKnown, isNumber, type Sample, type Series } from './model.ts';
+import { type Grown, rateOf } from './rates.ts';
 
 /** Both ends are inclusive. */
 export interface Range {
@@ -49,12 +50,12 @@ const atOneTime = (pick: typeof lowest) => (runs: readonly Run[]) => {
   return average(valuesOf(allOf(runs).filter((sample) => sample.time === time)));
 };
 
-const ofEachSeries = (fn: (grown: number, seconds: number) => number) => (runs: readonly Run[]) => {
+const ofEachSeries = (fn: (each: Grown[], query: Steps) => number) => (runs: readonly Run[], query: Steps) => {
   const each = runs
     .map(({ before, samples }) => (before === undefined ? samples : [before, ...samples]))
     .filter(({ length }) => length > 1)
-    .map((all) => fn(growth(valuesOf(all)), ((all.at(-1)?.time ?? 0) - (all[0]?.time ?? 0)) / 1000));
-  return each.length === 0 ? Number.NaN : sum(each);
+    .map((all) => ({ times: all.map(({ time }) => time), grown: growth(valuesOf(all)) }));
+  return each.length === 0 ? Number.NaN : fn(each, query);
 };
 
 const quantile = (share: number) =>
@@ -70,8 +71,8 @@ const FUNCTIONS = {
   stddev: ofValues(deviation),
   first: atOneTime(lowest),
   last: atOneTime(highest),
-  increase: ofEachSeries((grown) => grown),
-  rate: ofEachSeries((grown, seconds) => grown / seconds),
+  increase: ofEachSeries((each) => sum(each.map(({ grown }) => grown))),
+  rate: ofEachSeries(rateOf),
   p50: quantile(0.5),
   p95: quantile(0.95),
 };
@@ -79,10 +80,13 @@ const FUNCTIONS = {
 export type FunctionName = keyof typeof FUNCTIONS;
 export const FUNCTION_NAMES = Object.keys(FUNCTIONS) as FunctionName[];
 
-export interface Aggregation extends Range {
-  readonly fn: FunctionName;
+interface Steps extends Range {
   /** 0: one step for the whole range. */
   readonly stepMs: Millis;
+}
+
+export interface Aggregation extends Steps {
+  readonly fn: FunctionName;
 }
 
 /** The value of each step that may have one, by the start of the step. */
@@ -105,7 +109,7 @@ export function aggregate(
   for (const [step, runs] of steps) {
     const used = [...allOf(runs), ...runs.flatMap(({ before }) => before ?? [])];
     const value = used.every((sample) => isLastKnown(sample, moment) && isNumber(sample.value))
-      ? FUNCTIONS[fn](runs)
+      ? FUNCTIONS[fn](runs, { stepMs, ...range })
       : UNKNOWN;
     if (!Number.isNaN(value)) values.set(step, value);
   }

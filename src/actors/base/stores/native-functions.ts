@@ -91,9 +91,12 @@ function load(): { readonly addon: Addon | null; readonly problem: string | null
 }
 
 function reduceBy(addon: Addon, job: Job): Reduced {
-  const { fn, startMs, endMs, stepMs, steps, hostGroups, seriesGroups, top } = job;
+  const { fn, startMs, endMs, stepMs, steps, hostGroups, seriesGroups, top, windows } = job;
   const numbers = [KINDS.indexOf(fn.kind), fn.quantile, startMs, endMs, stepMs, steps, hostGroups, seriesGroups];
   numbers.push(top?.k ?? 0, Number(top?.lowest ?? false), Number(top?.rest ?? false));
+  numbers.push(Number(job.holdsFirsts ?? false), job.summaryKey ?? 0);
+  numbers.push(windows?.endMs ?? 0, windows?.rangeMs ?? 0, windows?.freshMs ?? 0);
+  numbers.push(Number(windows?.reduces ?? false), windows?.numbersMax ?? 0);
   const slabs = job.slabs.map((memory) => new Float64Array(memory));
   const { headers, hosts, schemas, columns, groupOfSeries } = job;
   return addon.reduce(Float64Array.from(numbers), slabs, headers, hosts, schemas, columns, groupOfSeries);

@@ -3,7 +3,7 @@
 // With `minThreads: 0`, piscina does not replace a thread that dies while jobs are queued, and the jobs hang. So the pool always has at
 // least one thread, and is destroyed as a whole when idle or when a thread fails to start.
 //
-// A top k always runs in a thread. Of other jobs, such as those of rules, the smallest run on the main thread, because sending them to a
+// A top k always runs in a thread. Of other jobs, such as those of rules and of PromQL, the smallest run on the main thread, because sending them to a
 // worker takes longer than running them. A thread takes a third of a second to start, or longer on a busy host; until then, such jobs of up
 // to `inlineAtStartMax` samples also run on the main thread.
 import { availableParallelism } from 'node:os';

@@ -1,4 +1,7 @@
-// Evaluates a selector over the samples of this broker's shards.
+// Evaluates a selector over the samples of this broker's shards. The pool can reduce only what is in memory, so a range that begins in files
+// is read in two parts, as if two queries had asked for them.
+//
+//   steps     ├──── their windows reach into files ────┼──── memory has their windows ────┤
 import { invalidArgument, type VedetteError } from '../../../core/base/errors.ts';
 import type { HostId, Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
@@ -7,21 +10,26 @@ import { selectSeries } from '../../../core/data/prometheus/selector.ts';
 import { instanceOf } from '../../../core/data/prometheus/series.ts';
 import type { FoundSeries } from '../../../core/data/promql/codec.ts';
 import type { SelectedSeries } from '../../../core/data/promql/evaluate.ts';
-import type { Labels, Samples } from '../../../core/data/promql/samples.ts';
+import { joinSteps, keyedSeries } from '../../../core/data/promql/join-steps.ts';
+import { selectWindows, windowsOf } from '../../../core/data/promql/reduced-windows.ts';
+import { type Labels, type Samples, timeOf } from '../../../core/data/promql/samples.ts';
 import { isInstant, noValues, type Selected, type Selection, windowsFit } from '../../../core/data/promql/select.ts';
 import { endsFollowFromWindows, endsOf } from '../../../core/data/promql/staleness.ts';
 import type { Work } from '../../../core/base/work.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
 import { createPace, runPaced } from '../../../streams/run-work.ts';
-import type { HostSamples, HostSeries, ReadableShard, Reader } from '../reader/reader.ts';
+import type { HostSamples, HostSeries, HostWindows, ReadableShard, Reader } from '../reader/reader.ts';
 import type { SampleSet, SeriesSet, SummarizedSamples } from '../reader/reader.ts';
-import { addHostSeries, matchesEither } from './host-series.ts';
+import { addHostSeries, type HostSeriesRequest, matchesEither } from './host-series.ts';
 import { readLabelList } from './label-lists.ts';
 import { isLabelList } from './list-selections.ts';
 import { createPartialAggregates, type PartialAggregates } from './partial-aggregates.ts';
 import { createPartialRanks } from './partial-ranks.ts';
 import { GUESS_LEAD_MS, rangeOf, samplesFor, selectSummarized } from './thinning.ts';
 import { cutText } from '../../../core/base/text/cut-text.ts';
+
+/** Rows go on leaving memory while a query pauses. */
+const EVICTION_MARGIN_MS = 1_000;
 
 export interface ReadShardsPorts {
   readonly clock: Clock;
@@ -59,21 +67,55 @@ function createReadOnce({ clock, reader }: ReadShardsPorts): ReadShards {
     const selector = await runPaced(selectSeries(selection.matchers), pace);
     const request = { shards, selection, selector, reader, pace, signal, now: clock.now() };
     if (isLabelList(selection)) return { ...(await readLabelList(request)), mayKeep: false, cost: NO_COST };
-    const results = createResults(selection, (host) => lastRowOf(reader, shards, host));
-    function* addAll(batch: readonly (HostSeries | HostSamples)[]): Work<void> {
-      for (const series of batch) yield* results.add(series.host, series.labels, 'times' in series ? series : NOTHING);
-    }
-    const ofHosts = await addHostSeries(request, results);
-    const read: SeriesSet<HostSeries> & Partial<Pick<SampleSet, 'isEstimate'>> = results.listsOnly
-      ? await reader.series(shards, { selector, signal, ...rangeOf(selection) }, pace)
-      : await reader.samples(shards, { selector, signal, mayBorrow: true, ...samplesFor(selection) }, pace);
-    for await (const batch of read.batches) await runPaced(addAll(batch), pace);
-    const missingThroughMs = read.missingThroughMs();
-    const isThinned = ofHosts.isEstimate || read.isEstimate?.() === true;
-    const isExact = missingThroughMs === null && !isThinned;
-    const mayKeep = isExact && results.mayKeep() && !(await runPaced(matchesEither(selector), pace));
-    return { series: await runPaced(results.series(), pace), missingThroughMs, isThinned, mayKeep, cost: results.cost };
+    return (await readInParts(request)) ?? readSteps(request);
   };
+}
+
+const hasSteps = ({ fn }: Selection): boolean => fn !== 'series' && fn !== 'samples';
+
+/** Null if the selection must be read as a whole. A refusal then names the figures of the whole, too. */
+async function readInParts(request: HostSeriesRequest): Promise<ShardsResult | null> {
+  const { shards, selection, selector, reader, pace } = request;
+  const { steps } = selection;
+  if (steps.count < 2 || selection.atMs !== null || !hasSteps(selection)) return null;
+  const { startMs, endMs, leadMs = 0 } = samplesFor(selection);
+  const afterMs = await reader.reducesAfter(shards, { selector, startMs: startMs - leadMs, endMs }, pace);
+  if (afterMs === null || (await runPaced(matchesEither(selector), pace))) return null;
+  const count = Math.ceil((afterMs + EVICTION_MARGIN_MS - (startMs - leadMs)) / steps.stepMs);
+  if (count >= steps.count) return null;
+  const laterSteps = { startMs: timeOf(steps, count), stepMs: steps.stepMs, count: steps.count - count };
+  const newer = await readSteps({ ...request, selection: { ...selection, steps: laterSteps, mayReuse: true } });
+  // Otherwise the earlier samples might change some step.
+  if (!newer.mayKeep) return null;
+  const older = await readSteps({ ...request, selection: { ...selection, steps: { ...steps, count } } });
+  const kept = await runPaced(keyedSeries(older.series), pace);
+  const added = await runPaced(keyedSeries(newer.series), pace);
+  if (kept === null || added === null) return null;
+  const cost = { samples: older.cost.samples + newer.cost.samples, longest: older.cost.longest + newer.cost.longest };
+  if (!isWithinLimits(selection, new Set([...kept.keys(), ...added.keys()]).size, cost)) return null;
+  const joined = await runPaced(joinSteps({ kept, skipped: 0, reused: count, added, count: steps.count }), pace);
+  return { ...older, series: [...joined.values()], cost };
+}
+
+async function readSteps(request: HostSeriesRequest): Promise<ShardsResult> {
+  const { shards, selection, selector, reader, pace, signal } = request;
+  const results = createResults(selection, (host) => lastRowOf(reader, shards, host));
+  function* addAll(batch: readonly (HostSeries | HostSamples | HostWindows)[]): Work<void> {
+    for (const series of batch)
+      if ('windows' in series) yield results.addWindows(series);
+      else yield* results.add(series.host, series.labels, 'times' in series ? series : NOTHING);
+  }
+  const ofHosts = await addHostSeries(request, results);
+  const query = { selector, signal, mayBorrow: true, ...samplesFor(selection) };
+  const read: SeriesSet<HostSeries> & Partial<Pick<SampleSet, 'isEstimate'>> = results.listsOnly
+    ? await reader.series(shards, { selector, signal, ...rangeOf(selection) }, pace)
+    : await reader.windows(shards, { reduced: windowsOf(selection), ...query }, pace);
+  for await (const batch of read.batches) await runPaced(addAll(batch), pace);
+  const missingThroughMs = read.missingThroughMs();
+  const isThinned = ofHosts.isEstimate || read.isEstimate?.() === true;
+  const isExact = missingThroughMs === null && !isThinned;
+  const mayKeep = isExact && results.mayKeep() && !(await runPaced(matchesEither(selector), pace));
+  return { series: await runPaced(results.series(), pace), missingThroughMs, isThinned, mayKeep, cost: results.cost };
 }
 
 const NO_COST = { samples: 0, longest: 0 };
@@ -109,10 +151,14 @@ function groupsOf({ grouping, steps }: Selection): PartialAggregates | null {
     : createPartialRanks(grouping, k, steps.count);
 }
 
-function createResults(
-  selection: Selection,
-  lastRowTime: (host: HostId) => Millis,
-): Results & Pick<ShardsResult, 'cost'> & { series(): Work<SelectedSeries[]>; mayKeep(): boolean } {
+interface CollectedResults extends Results, Pick<ShardsResult, 'cost'> {
+  /** @returns the units of work. @throws like `add`. */
+  addWindows(series: HostWindows): number;
+  series(): Work<SelectedSeries[]>;
+  mayKeep(): boolean;
+}
+
+function createResults(selection: Selection, lastRowTime: (host: HostId) => Millis): CollectedResults {
   const found: SelectedSeries[] = [];
   const { fn, steps } = selection;
   const groups = groupsOf(selection);
@@ -123,6 +169,35 @@ function createResults(
   const cost = { ...NO_COST };
   let mayKeep = selection.mayReuse === true;
   const { seriesMax, samplesMax, valuesMax } = limits.promql;
+  const into = () => (groups === null ? undefined : (scratch ??= noValues(steps)));
+
+  function countSamples(count: number): void {
+    cost.samples += count;
+    cost.longest = Math.max(cost.longest, count);
+  }
+
+  function addSelected(host: HostId, labels: Labels, selected: Selected | null): void {
+    if (selected === null) return;
+    if (groups === null) found.push({ labels: { ...labels, ...instanceOf(host) }, ...selected });
+    else if (!groups.add(host, labels, selected)) return;
+    series++;
+    values += steps.count;
+  }
+
+  function checkLimits(): void {
+    if (series > seriesMax)
+      throw tooMuch(selection, `more than ${seriesMax} series`, 'add matchers, such as instance="…"');
+    if (cost.samples > samplesMax)
+      throw tooMuch(selection, `more than ${samplesMax} samples`, 'add matchers, or query a shorter time');
+    if (values > valuesMax)
+      throw tooMuch(
+        selection,
+        `more than ${valuesMax} values (series × steps)`,
+        'add matchers, or use a longer step',
+        'step',
+      );
+  }
+
   return {
     listsOnly: selection.fn === 'series',
     cost,
@@ -130,44 +205,29 @@ function createResults(
     *series() {
       return groups === null ? found : yield* groups.series();
     },
+    addWindows({ host, labels, windows, samples }) {
+      countSamples(samples);
+      addSelected(host, labels, selectWindows(windows, selection, into()));
+      checkLimits();
+      return 100 + 5 * steps.count;
+    },
     *add(host, labels, all) {
-      cost.samples += all.times.length;
-      cost.longest = Math.max(cost.longest, all.times.length);
-      const own = () => ({ ...labels, ...instanceOf(host) });
-      if (fn === 'samples' || fn === 'series') {
-        const first = fn === 'series' ? all.times.length : firstAtLeast(all.times, startMs);
-        // Copies, because the arrays of a whole slice would stay in memory otherwise.
-        const [times, numbers] = [all.times.slice(first), all.values.slice(first)];
-        series = found.push({ labels: own(), values: numbers, times, has: new Uint8Array(times.length).fill(1) });
-        values += times.length;
-        yield 100 + times.length;
-      } else {
+      countSamples(all.times.length);
+      if (hasSteps(selection)) {
         const withEnds =
           isInstant(fn) && all.ends === undefined ? { ...all, ends: endsOf(all.times, lastRowTime(host)) } : all;
         if (withEnds !== all) mayKeep &&= endsFollowFromWindows(all.times, selection, GUESS_LEAD_MS);
-        const selected = yield* selectSummarized(
-          withEnds,
-          selection,
-          groups === null ? undefined : (scratch ??= noValues(steps)),
-        );
-        if (selected === null) return;
-        if (groups === null) found.push({ labels: own(), values: selected.values, has: selected.has });
-        if (groups === null || groups.add(host, labels, selected)) {
-          series++;
-          values += steps.count;
-        }
+        addSelected(host, labels, yield* selectSummarized(withEnds, selection, into()));
+      } else {
+        const first = fn === 'series' ? all.times.length : firstAtLeast(all.times, startMs);
+        // Copies, because the arrays of a whole slice would stay in memory otherwise.
+        const [times, numbers] = [all.times.slice(first), all.values.slice(first)];
+        const has = new Uint8Array(times.length).fill(1);
+        series = found.push({ labels: { ...labels, ...instanceOf(host) }, values: numbers, times, has });
+        values += times.length;
+        yield 100 + times.length;
       }
-      if (series > seriesMax)
-        throw tooMuch(selection, `more than ${seriesMax} series`, 'add matchers, such as instance="…"');
-      if (cost.samples > samplesMax)
-        throw tooMuch(selection, `more than ${samplesMax} samples`, 'add matchers, or query a shorter time');
-      if (values > valuesMax)
-        throw tooMuch(
-          selection,
-          `more than ${valuesMax} values (series × steps)`,
-          'add matchers, or use a longer step',
-          'step',
-        );
+      checkLimits();
     },
   };
 }

@@ -67,7 +67,11 @@ export interface Gaps {
 const WIDENED =
   'the samples at an end of the range have expired, so the whole minute there counts; start on a whole minute, and end just before one';
 
-function completeness({ missingThroughMs, isWidened }: ReduceResult, { missing, unconfirmed }: Gaps) {
+const WITHOUT_RUNS =
+  'a broker of release 0.6.0 adds up the rates of series even if they ran one after another; upgrade all brokers';
+
+function completeness({ missingThroughMs, isWidened, lacksRuns }: ReduceResult, { missing, unconfirmed }: Gaps) {
+  const estimates = [...(isWidened ? [WIDENED] : []), ...(lacksRuns ? [WITHOUT_RUNS] : [])];
   const reasons = [
     ...(missing.length === 0 ? [] : [missingReason(missing)]),
     ...(unconfirmed.length === 0 ? [] : [`${missingReason(unconfirmed)}: recent rows may be missing`]),
@@ -76,7 +80,7 @@ function completeness({ missingThroughMs, isWidened }: ReduceResult, { missing, 
   return {
     complete: reasons.length === 0,
     incompleteReason: reasons.join('; '),
-    ...(isWidened ? { estimateReason: WIDENED } : {}),
+    ...(estimates.length > 0 && { estimateReason: estimates.join('; ') }),
   };
 }
 

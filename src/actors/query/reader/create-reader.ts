@@ -20,6 +20,7 @@ import { withGoneLabels } from './gone-labels.ts';
 import { isKnown, withGone, withMissing } from './gone-targets.ts';
 import type { ReadableShard, Reader, SampleQuery, SeriesSet, TimeRange } from './reader.ts';
 import { reduceWithFiles } from './reduce-files.ts';
+import { readWindows, reducesAfter } from './reduce-windows.ts';
 import { countGroups, onlyGroup } from './series-groups.ts';
 import {
   despiteEviction,
@@ -117,6 +118,8 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
     series: (all, query, pace) => readSet(all, query, (shards) => listSeries(sources, shards, query, pace)),
     labels: (all, query, name, pace) => readSet(all, query, (shards) => listTexts(sources, shards, query, name, pace)),
     samples: (all, query, pace) => readSet(all, query, (shards) => readSamples(sources, shards, query, pace)),
+    windows: (all, query, pace) => readSet(all, query, async (shards) => readWindows(sources, shards, query, pace)),
+    reducesAfter: (shards, query, pace) => runPaced(reducesAfter(sources, shards, query), pace),
     async reduce(shards, request, pace = WITHOUT_PAUSES) {
       checkRequest(request);
       const hosts = () => shards.flatMap((shard) => [...hostsInMemory(shard), ...shard.hosts.keys()]);

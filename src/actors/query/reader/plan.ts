@@ -7,7 +7,8 @@ import { seriesKey } from '../../../core/data/model/names.ts';
 import { predicateOf } from '../../../core/data/series/predicate.ts';
 import { matchHostNames } from '../../../core/data/model/own-hosts.ts';
 import { CELL } from '../../../core/data/compute/cells.ts';
-import type { Job, Reduced } from '../../../core/data/compute/job.ts';
+import { type FirstStretch, STRETCH, stretchAt } from '../../../core/data/compute/growth.ts';
+import { type Job, optionsOf, type Reduced, runsByGroup, SERIES } from '../../../core/data/compute/job.ts';
 import type { PartialGroup, PartialResult } from '../../../core/data/compute/partial.ts';
 import { checkCells, type ReduceRequest, stepsOf } from '../../../core/data/compute/request.ts';
 import type { HostTest } from '../../../core/data/compute/screen.ts';
@@ -59,6 +60,7 @@ export async function reduceMemory(
       groups: ofRows.groups.concat(wanted),
       groupsWithValue: ofRows.groupsWithValue + others.groupsWithValue,
       missingThroughMs: later(ofRows.missingThroughMs, others.missingThroughMs),
+      firsts: ofRows.firsts?.concat(others.firsts ?? []),
     };
   } finally {
     memory.release();
@@ -85,8 +87,8 @@ function* selected(
   naming: Work<PartialResult>,
   selection: NonNullable<ReturnType<typeof selectLabels>>,
 ): Work<PartialResult> {
-  const { groups, missingThroughMs } = yield* naming;
-  return { ...(yield* selection.select(groups)), missingThroughMs };
+  const result = yield* naming;
+  return { ...result, ...(yield* selection.select(result.groups)) };
 }
 
 function* planGroups(
@@ -96,9 +98,10 @@ function* planGroups(
   hostNumbers: number,
 ): Work<Plan> {
   const { fn, startMs, endMs, stepMs, top } = request;
-  const { hosts, few, groups: hostGroups } = describeHosts(request, shards, hostNumbers);
+  const { hosts, ids, few, groups: hostGroups } = describeHosts(request, shards, hostNumbers);
   const missingThroughMs = evictedThrough(shards, matchHostNames(request.hosts), request);
-  const { groups: seriesGroups, ...series } = yield* describeSeries(request, shards, memory, schemasOf(few, request));
+  const only = schemasOf(few, request);
+  const { groups: seriesGroups, definitions, ...series } = yield* describeSeries(request, shards, memory, only);
   const steps = stepsOf(request);
   checkCells(hostGroups.count * seriesGroups.keys.length * steps);
   const { slabs, headers } = memory;
@@ -109,28 +112,37 @@ function* planGroups(
     return joinedKey(seriesGroups.keys[group % sizes.seriesGroups], host);
   };
   return {
-    job: { fn, startMs, endMs, stepMs: stepMs ?? 0, steps, slabs, headers, hosts, ...series, ...sizes, top },
-    nameGroups(reduced, isWanted) {
+    job: { fn, startMs, endMs, stepMs: stepMs ?? 0, steps, slabs, headers, hosts, top, ...series, ...sizes, ...optionsOf(request) },
+    *nameGroups(reduced, isWanted) {
       const { groups, cells } = reduced;
       const places: number[] = [];
       for (let at = 0; at < groups.length; at++)
         if (isWanted?.(hostGroups.names[groups[at] ?? 0] ?? '', cells, at * CELL) !== false) places.push(at);
-      return resultOf(split(reduced, places, steps, keyOf), reduced, missingThroughMs);
+      return {
+        groups: yield* split(reduced, places, steps, keyOf),
+        groupsWithValue: reduced.groupsWithValue,
+        missingThroughMs,
+        ...(request.holdsFirsts && { firsts: yield* nameFirsts(reduced, ids, definitions) }),
+      };
     },
   };
 }
 
-function* resultOf(
-  groups: Work<PartialResult['groups']>,
-  { groupsWithValue }: Reduced,
-  missingThroughMs: PartialResult['missingThroughMs'],
-): Work<PartialResult> {
-  return { groups: yield* groups, groupsWithValue, missingThroughMs };
-}
+const nameFirsts = (
+  { series, numbers }: Reduced,
+  ids: readonly HostId[],
+  definitions: readonly SeriesDefinition[],
+): Work<FirstStretch[]> =>
+  mapped(new Array(series.length / SERIES).keys(), 50, (at) => ({
+    host: ids[series[at * SERIES] ?? 0] as HostId,
+    definition: definitions[series[at * SERIES + 1] ?? 0] as SeriesDefinition,
+    ...stretchAt(numbers, at * STRETCH),
+  }));
 
 function describeHosts({ hosts: patterns, by }: ReduceRequest, shards: readonly ReadableShard[], hostNumbers: number) {
   const isWanted = matchHostNames(patterns);
   const hosts = new Int32Array(hostNumbers).fill(-1);
+  const ids = new Array<HostId>(hostNumbers);
   const groups = new Groups();
   const isByHostOnly = by.length === 1 && by[0] === 'host';
   const isOneGroup = by.every((name) => name === 'metric' || name === 'series');
@@ -141,13 +153,14 @@ function describeHosts({ hosts: patterns, by }: ReduceRequest, shards: readonly 
   for (const { window, hosts: records } of shards)
     window.eachNumber((host, number) => {
       if (!isWanted(host)) return;
+      ids[number] = host;
       if (few !== null && few.push([host, window]) > FEW_HOSTS) few = null;
       if (isByHostOnly) hosts[number] = names.push(host) - 1;
       else if (isOneGroup && groups.keys.length > 0) hosts[number] = 0;
       else hosts[number] = groups.numberOf(hostKey(by, host, labelsOfHost(records.get(host))));
     });
   const keyOf = (group: number) => (isByHostOnly ? [names[group]] : groups.keys[group]);
-  return { hosts, few, groups: { count: isByHostOnly ? names.length : groups.keys.length, keyOf, names } };
+  return { hosts, ids, few, groups: { count: isByHostOnly ? names.length : groups.keys.length, keyOf, names } };
 }
 
 /** Leaves out the schemas of other hosts and times. Each host has programs of its own, which would take time and count toward the limit on cells. */
@@ -165,21 +178,27 @@ function* describeSeries(
 ) {
   const groups = new Groups();
   const groupOfSeries: number[] = [];
+  const definitions: SeriesDefinition[] = [];
   const numbers = new Map<string, number>();
   const numberOf = (series: SeriesDefinition) =>
-    cached(numbers, keyOfSeries(series), () => groupOfSeries.push(groups.numberOf(seriesGroupKey(by, series))) - 1);
+    cached(numbers, keyOfSeries(series), () => {
+      groupOfSeries.push(groups.numberOf(seriesGroupKey(by, series)));
+      return definitions.push(series) - 1;
+    });
   const windows = only?.length === 0 ? [] : shards.map(({ window }) => window);
   const columns = yield* findColumns(memory, { windows, wanted: predicateOf(metrics, 'metric'), only, numberOf });
-  return { ...columns, groupOfSeries: Int32Array.from(groupOfSeries), groups };
+  return { ...columns, groupOfSeries: Int32Array.from(groupOfSeries), groups, definitions };
 }
 
 /** Splits the result of a job by group. With sketches, `places` must have all groups. */
 function split(
-  { groups, cells, sizes, buckets, counts }: Reduced,
+  reduced: Reduced,
   places: readonly number[],
   steps: number,
   keyOf: (group: number) => readonly string[] | null,
 ): Work<PartialGroup[]> {
+  const { groups, cells, sizes, buckets, counts } = reduced;
+  const runs = runsByGroup(reduced);
   let end = 0;
   const sketchesOf = (at: number) =>
     Array.from(sizes.subarray(at * steps, (at + 1) * steps), (size) => {
@@ -191,5 +210,6 @@ function split(
     key: keyOf(groups[at] ?? -1),
     cells: cells.subarray(at * steps * CELL, (at + 1) * steps * CELL),
     sketches: sketchesOf(at),
+    runs: runs.get(groups[at] ?? -1),
   }));
 }

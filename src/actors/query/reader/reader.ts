@@ -2,7 +2,7 @@
 // may import of it (scripts/walls.mjs).
 //
 //   host pages ─ rows ───────────────────┐           ┌─ memory: the windows and the series stores of the shards
-//   PromQL ─ samples, series, labels ────┼─ reader ──┼─ files, and the log for rows that are in no file yet
+//   PromQL ─ windows, samples, lists ────┼─ reader ──┼─ files, and the log for rows that are in no file yet
 //   aggregates, top k ─ reduce ──────────┘           └─ Redis, with `?read=redis`
 //
 // The windows, the series stores and the files have one interface (core/data/series/store.ts).
@@ -12,6 +12,7 @@
 //   2. If a source fails, the others answer. `missingThroughMs` then says which rows the result may lack.
 import type { PartialResult, ReduceResult } from '../../../core/data/compute/partial.ts';
 import type { ReduceRequest } from '../../../core/data/compute/request.ts';
+import type { WindowRequest } from '../../../core/data/compute/windows.ts';
 import type { HostRecord, SeriesDefinition } from '../../../core/data/model/frame.ts';
 import type { Detail } from '../../../core/data/history/detail.ts';
 import type { HostId, Millis } from '../../../core/base/ids.ts';
@@ -58,6 +59,10 @@ export interface SampleQuery extends SeriesQuery {
   readonly mayBorrow?: boolean;
 }
 
+export interface WindowQuery extends SampleQuery {
+  readonly reduced: WindowRequest;
+}
+
 export interface HostSeries {
   readonly host: HostId;
   /** As PromQL names them, without `instance`. */
@@ -75,6 +80,13 @@ export interface SummarizedSamples extends Samples {
 /** The `ends` are the times of stale markers. A series that came as rows has no markers, and no `ends`. */
 export type HostSamples = HostSeries & SummarizedSamples & { readonly definition: SeriesDefinition };
 
+/** A series whose windows are reduced (core/data/compute/windows.ts). */
+export interface HostWindows extends HostSeries {
+  readonly windows: Float64Array;
+  /** The number of samples that were read. */
+  readonly samples: number;
+}
+
 /** Series that are read while the caller iterates. A caller that leaves the loop ends the read. */
 export interface SeriesSet<Series> {
   /** Can be iterated once. */
@@ -83,7 +95,7 @@ export interface SeriesSet<Series> {
   missingThroughMs(): Millis | null;
 }
 
-export interface SampleSet extends SeriesSet<HostSamples> {
+export interface SampleSet<Series = HostSamples> extends SeriesSet<Series> {
   /** True if rollups stood in for samples that have expired or are too many. Call it after the last batch. */
   isEstimate(): boolean;
 }
@@ -122,6 +134,10 @@ export interface Reader {
   ): Promise<SeriesSet<string>>;
   /** @throws VedetteError INVALID_ARGUMENT if even an estimate needs too much; RESOURCE_EXHAUSTED like `reduce`. The batches may throw, too. */
   samples(shards: readonly ReadableShard[], query: SampleQuery, pace: Pace): Promise<SampleSet>;
+  /** Like `samples`, but a series may come with its windows instead. The batches throw what `samples` would. */
+  windows(shards: readonly ReadableShard[], query: WindowQuery, pace: Pace): Promise<SampleSet<HostSamples | HostWindows>>;
+  /** If a range begins in files: the time after which `windows` would be quicker than `samples`. Otherwise, or if it never would, null. */
+  reducesAfter(shards: readonly ReadableShard[], query: SeriesQuery, pace: Pace): Promise<Millis | null>;
   /**
    * Reduces the rows that these shards have applied so far. `merge` (core/data/compute/partial.ts) makes a result of it.
    * @throws VedetteError INVALID_ARGUMENT naming the field; RESOURCE_EXHAUSTED if memory is short, or too many queries are waiting.

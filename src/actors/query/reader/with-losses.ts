@@ -28,6 +28,8 @@ export function withLosses(reader: Reader, losses: () => readonly Loss[]): Reade
       withMissing(await reader.labels(shards, query, name, pace), lostIn(shards, query)),
     samples: async (shards, query, pace) =>
       withMissing(await reader.samples(shards, query, pace), lostIn(shards, query)),
+    windows: async (shards, query, pace) =>
+      withMissing(await reader.windows(shards, query, pace), lostIn(shards, query)),
     hasAll: (shards, range) => lostIn(shards, range) === null && reader.hasAll(shards, range),
     isInFiles: async (shard, host) => hostsLost(shard) !== undefined || reader.isInFiles(shard, host),
     newestRow: async (shard, host, metrics, pace) =>

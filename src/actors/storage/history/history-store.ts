@@ -6,6 +6,7 @@
 //   2. A sample that was sent twice is stored once.
 //   3. Only `samples` and `series` see NaN and `STALE`.
 //   4. Of two values for one series and time, all queries give the later one (core/data/history/corrections.ts).
+import type { FirstStretch } from '../../../core/data/compute/growth.ts';
 import type { PartialResult } from '../../../core/data/compute/partial.ts';
 import type { ReduceRequest } from '../../../core/data/compute/request.ts';
 import type { HostEntry } from '../../../core/data/history/host-entries.ts';
@@ -43,8 +44,8 @@ export interface HistoryReduce {
   readonly hosts: readonly StoredHost[];
   /** Rows that may not be stored yet. If some of them are stored after all, they count only once. */
   readonly recent: readonly HostEntry[];
-  /** For `increase`, the first sample of each series from `beforeMs` on. The result includes each counter's growth up to that sample. */
-  readonly next: readonly HostEntry[];
+  /** For `rate` and `increase`, the first stretch of each series from `beforeMs` on. The result includes them. */
+  readonly next: readonly FirstStretch[];
 }
 
 export interface HistoryRead {

@@ -118,6 +118,10 @@ export const compute = {
   inlineAtStartMax: 500_000,
   /** Only a top k or a larger aggregate starts the threads, or keeps them. They take 20 MB, which the rules of a small fleet are not worth. */
   startSamplesMin: 150_000,
+  /** PromQL uses the threads for a selector that matches this many hosts with rows. Fewer are read on the main thread. */
+  windowHostsMin: 16,
+  /** Numbers that one job returns for PromQL, in about 8 MB. The remaining hosts get another job. */
+  windowNumbersMax: 1_000_000,
   /** Threads end after this time without such a query. */
   idleMs: 30_000,
 } as const;

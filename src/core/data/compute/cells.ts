@@ -5,7 +5,8 @@
 //   min, max          samples   value
 //   stddev            samples   sum     error   squares   error
 //   first, last       samples   sum     error   values    time      of the values at the earliest or latest time
-//   rate, increase    samples   sum     error   series              of the series that have a rate or an increase
+//   increase          samples   sum     error   series              of the series that have an increase
+//   rate              samples   sum     error   series    time      of the series that have a rate, and their last sample (rate.ts)
 //   quantile          samples   min     max                         and a separate sketch (sketch.ts)
 //
 // `samples`, `values` and `series` are counts, and `squares` is the sum of the squared samples.
@@ -65,7 +66,10 @@ export function addMoment(
   }
 }
 
-/** The time of the samples in a cell of `first` or `last`. */
+/** The number of series in a cell of `rate` or `increase`. */
+export const seriesIn = (cells: Float64Array, at: number): number => cells[at + 3] ?? 0;
+
+/** The time of the samples in a cell of `first` or `last`, and that of the last sample in a cell of `rate`. */
 export const momentOf = (cells: Float64Array, at: number): number => cells[at + 4] ?? 0;
 
 /** Keeps the smallest or largest value. @param isEmpty true for the first value. */
@@ -82,8 +86,7 @@ export function mergeCell(
   fromAt: number,
 ): void {
   const samples = from[fromAt] ?? 0;
-  // An increase may end at a sample that another cell counts.
-  if (samples === 0 && kind !== 'increase') return;
+  if (samples === 0) return;
   const a = from[fromAt + 1] ?? 0;
   const b = from[fromAt + 2] ?? 0;
   const c = from[fromAt + 3] ?? 0;
@@ -97,11 +100,12 @@ export function mergeCell(
     return addExtreme(into, at + 2, true, isEmpty, b);
   }
   addTo(into, at + 1, a, b);
-  if (kind === 'stddev') addTo(into, at + 3, c, d);
-  else into[at + 3] = (into[at + 3] ?? 0) + c;
+  if (kind === 'stddev') return addTo(into, at + 3, c, d);
+  into[at + 3] = (into[at + 3] ?? 0) + c;
+  into[at + 4] = Math.max(into[at + 4] ?? 0, d);
 }
 
-/** The result of the cell at `at`; NaN if it has none. */
+/** The result of the cell at `at`; NaN if it has none. For `rate`, this is the sum over all series, which rate.ts corrects. */
 export function valueOf({ kind, quantile }: ReduceFunction, cells: Float64Array, at: number, sketch?: Sketch): number {
   const samples = cells[at] ?? 0;
   const a = cells[at + 1] ?? 0;

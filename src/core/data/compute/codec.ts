@@ -5,9 +5,10 @@ import { vedette } from '../proto/proto.ts';
 import { decodeInParts, encodeInParts } from '../proto/proto-parts.ts';
 import { pack, unpack } from '../model/series-codec.ts';
 import type { Work } from '../../base/work.ts';
-import { CELL } from './cells.ts';
+import { CELL, momentOf, seriesIn } from './cells.ts';
 import { parseFunction } from './functions.ts';
 import { type PartialGroup, type PartialResult, widened } from './partial.ts';
+import { RUN, type Run, runAt, runNumbers } from './rate.ts';
 import { type ReduceRequest, stepsOf } from './request.ts';
 import { screenFrom } from './screen.ts';
 import type { Sketch } from './sketch.ts';
@@ -74,13 +75,14 @@ export function decodeRequest(bytes: Uint8Array): PartRequest {
 
 export function encodePart({ partial, missing }: Part): Work<Uint8Array> {
   const { groups, groupsWithValue, missingThroughMs } = partial;
-  const unitsOf = ({ cells, sketches }: PartialGroup): number =>
-    sketches.reduce((sum, { buckets }) => sum + 100 + 20 * buckets.length, 200 + cells.length);
+  const unitsOf = ({ cells, sketches, runs = [] }: PartialGroup): number =>
+    sketches.reduce((sum, { buckets }) => sum + 100 + 20 * buckets.length, 200 + cells.length + 20 * runs.length);
   const wrap = (some: readonly PartialGroup[]): vedette.v1.IReducedPart => ({
-    groups: some.map(({ key, cells, sketches }) => ({
+    groups: some.map(({ key, cells, sketches, runs = [] }) => ({
       key: [...(key ?? [])],
       rest: key === null,
       cells: pack(cells),
+      ...(runs.length > 0 && { runs: pack(Float64Array.from(runs.flatMap(runNumbers))) }),
       sketches: sketches.map(({ buckets, counts }) => ({
         buckets: Array.from(buckets, (bucket, at) => bucket - (buckets[at - 1] ?? BEFORE_ALL)),
         counts: Array.from(counts),
@@ -100,10 +102,15 @@ export function encodePart({ partial, missing }: Part): Work<Uint8Array> {
 export function* decodePart(request: ReduceRequest, bytes: Uint8Array): Work<Part> {
   const steps = stepsOf(request);
   const sketched = request.fn.kind === 'quantile' ? steps : 0;
-  const groupFrom = ({ key, rest, cells, sketches }: vedette.v1.IReducedGroup): PartialGroup => {
+  const groupFrom = ({ key, rest, cells, sketches, runs }: vedette.v1.IReducedGroup): PartialGroup => {
     if (cells?.length !== steps * CELL * 8 || sketches?.length !== sketched)
       throw invalidArgument('part', `a group does not have ${steps} steps`);
-    return { key: rest === true ? null : (key ?? []), cells: unpack(cells), sketches: sketches.map(sketchFrom) };
+    return {
+      key: rest === true ? null : (key ?? []),
+      cells: unpack(cells),
+      sketches: sketches.map(sketchFrom),
+      ...(runs?.length ? { runs: runsFrom(runs) } : {}),
+    };
   };
   const decoded: PartialGroup[] = [];
   const { groupsWithValue, hasLeft, missingThroughMs, missingShards, isWidened } = yield* decodeInParts(
@@ -117,9 +124,24 @@ export function* decodePart(request: ReduceRequest, bytes: Uint8Array): Work<Par
       groupsWithValue,
       missingThroughMs: hasLeft ? missingThroughMs : null,
       ...widened(isWidened),
+      ...(request.fn.kind === 'rate' && decoded.some((group) => lacksRuns(request, group)) && { lacksRuns: true }),
     },
     missing: missingShards,
   };
+}
+
+/** A broker of 0.6.0 sends no runs, and no time in the cells of rates. That does not matter for a series that is alone in its group. */
+function lacksRuns({ by }: ReduceRequest, { key, cells }: PartialGroup): boolean {
+  const aloneMax = key !== null && by.includes('host') ? 1 : 0;
+  for (let at = 0; at < cells.length; at += CELL)
+    if (seriesIn(cells, at) > aloneMax && momentOf(cells, at) === 0) return true;
+  return false;
+}
+
+function runsFrom(bytes: Uint8Array): Run[] {
+  if (bytes.length % (8 * RUN) !== 0) throw invalidArgument('part', 'a run is incomplete');
+  const numbers = unpack(bytes);
+  return Array.from({ length: numbers.length / RUN }, (_, at) => runAt(numbers, at * RUN));
 }
 
 function sketchFrom({ buckets, counts }: vedette.v1.IReducedSketch): Sketch {

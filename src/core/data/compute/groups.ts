@@ -67,10 +67,10 @@ export function selectLabels(request: ReduceRequest): LabelSelection | null {
     *select(groups) {
       const kept: PartialGroup[] = [];
       const withValue = new Set<string>();
-      yield* each(groups, 100 + 10 * Object.values(labels).join().length, ({ key, cells, sketches }) => {
+      yield* each(groups, 100 + 10 * Object.values(labels).join().length, ({ key, cells, sketches, runs }) => {
         if (key === null || !filters.every(({ at, matches }) => matches(key[at] ?? ''))) return;
         const asked = key.slice(0, by.length);
-        kept.push({ key: asked, cells, sketches });
+        kept.push({ key: asked, cells, sketches, runs });
         if (!Number.isNaN(valueOf(fn, cells, 0, sketches[0]))) withValue.add(asked.join());
       });
       return { groups: kept, groupsWithValue: withValue.size };

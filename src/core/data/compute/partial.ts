@@ -3,9 +3,12 @@
 // Invariant: merging gives the same result as if one broker held all shards. So a partial result contains accumulators, not final values,
 // and a top k includes all hosts that tie for the last place.
 import type { Millis } from '../../base/ids.ts';
+import { groupBy } from '../../base/collections.ts';
 import { each, mapped, sorted, type Work } from '../../base/work.ts';
 import { CELL, mergeCell, valueOf } from './cells.ts';
 import type { ReduceFunction } from './functions.ts';
+import type { FirstStretch } from './growth.ts';
+import { rateOf, type Run } from './rate.ts';
 import { firstStepOf, type ReduceRequest, stepsOf } from './request.ts';
 import { groupIdentity } from './series-group.ts';
 import { mergeSketches, type Sketch } from './sketch.ts';
@@ -17,6 +20,8 @@ export interface PartialGroup {
   readonly cells: Float64Array;
   /** For quantiles, one for each step. */
   readonly sketches: readonly Sketch[];
+  /** For rates, the series that do not fill a step. */
+  readonly runs?: readonly Run[] | undefined;
 }
 
 export interface PartialResult {
@@ -27,6 +32,10 @@ export interface PartialResult {
   readonly missingThroughMs: Millis | null;
   /** Set if a whole minute was counted at an end of the range, because only its rollup is left. */
   readonly isWidened?: true;
+  /** Set if a broker of 0.6.0 has added up the rates of series, and has not said when each of them ran. */
+  readonly lacksRuns?: true;
+  /** See `ReduceRequest.holdsFirsts`. The groups do not have these samples. */
+  readonly firsts?: readonly FirstStretch[] | undefined;
 }
 
 export interface ReducedGroup {
@@ -47,6 +56,7 @@ export interface ReduceResult {
   readonly groupsWithValue: number;
   readonly missingThroughMs: Millis | null;
   readonly isWidened?: true;
+  readonly lacksRuns?: true;
 }
 
 export const widened = (isWidened = false): Pick<PartialResult, 'isWidened'> => (isWidened ? { isWidened } : {});
@@ -82,6 +92,7 @@ export function* merge(request: ReduceRequest, partials: readonly PartialResult[
     groupsWithValue: partials.reduce((sum, { groupsWithValue }) => sum + groupsWithValue, 0),
     missingThroughMs: floors.length === 0 ? null : Math.max(...floors),
     ...widened(partials.some(({ isWidened }) => isWidened)),
+    ...(partials.some(({ lacksRuns }) => lacksRuns) && { lacksRuns: true }),
   };
 }
 
@@ -99,8 +110,10 @@ export function* groupsByKey(request: ReduceRequest, parts: readonly PartialGrou
   return [...byKey.values()];
 }
 
-function* valuesOf({ fn }: ReduceRequest, parts: readonly PartialGroup[]): Work<ReducedGroup> {
-  const { key, cells, sketches } = (parts.length === 1 ? parts[0] : undefined) ?? (yield* mergeGroups(fn, parts));
+function* valuesOf(request: ReduceRequest, parts: readonly PartialGroup[]): Work<ReducedGroup> {
+  const { fn } = request;
+  const whole = (parts.length === 1 ? parts[0] : undefined) ?? (yield* mergeGroups(fn, parts));
+  const { key, cells, sketches, runs } = whole;
   const steps = cells.length / CELL;
   const values = new Float64Array(steps);
   const samples = new Float64Array(steps);
@@ -108,6 +121,10 @@ function* valuesOf({ fn }: ReduceRequest, parts: readonly PartialGroup[]): Work<
     values[step] = valueOf(fn, cells, step * CELL, sketches[step]);
     samples[step] = cells[step * CELL] ?? 0;
     if (sketches.length > 0) yield sketches[step]?.buckets.length ?? 0;
+  }
+  for (const [step, own] of runs === undefined ? [] : groupBy(runs, (run) => run.step)) {
+    values[step] = rateOf(request, step, cells, values[step] ?? Number.NaN, own);
+    yield 50 * own.length;
   }
   yield 100 + cells.length;
   return { key: key ?? [], values, samples };
@@ -127,7 +144,8 @@ export function* mergeGroups(fn: ReduceFunction, parts: readonly PartialGroup[])
   const sketches = yield* mapped(first.sketches.keys(), unitsOf, (step) =>
     mergeSketches(parts.flatMap((part) => part.sketches[step] ?? [])),
   );
-  return { key: first.key === null ? null : (others.at(-1)?.key ?? first.key), cells, sketches };
+  const runs = parts.flatMap((part) => part.runs ?? []);
+  return { key: first.key === null ? null : (others.at(-1)?.key ?? first.key), cells, sketches, runs };
 }
 
 function compareKeys(a: readonly string[], b: readonly string[]): number {

@@ -1,8 +1,10 @@
 // Reduces rows (job.ts) in TypeScript. This is used if the native function is missing; tests check that both give the same results.
 // The samples of the series store are always added by `addSamples`.
-import { addExtreme, addMoment, addSquare, addTo, CELL, mergeCell, valueOf } from './cells.ts';
+import { addExtreme, addMoment, addSquare, addTo, CELL, mergeCell, seriesIn, valueOf } from './cells.ts';
+import { Growth, isGrowth, type Stretch } from './growth.ts';
 import { type Job, type Reduced, REST, type Top } from './job.ts';
 import { PackedChunks } from './packed-chunk.ts';
+import { type Run, runNumbers } from './rate.ts';
 import { bucketOf, mergeSketches, type Sketch, tally } from './sketch.ts';
 import { CHUNK_ROWS, Slab } from './slab.ts';
 
@@ -22,12 +24,31 @@ interface Column {
 
 export function reduce(job: Job): Reduced {
   const groups = createGroups(job);
-  for (const [host, chunks] of chunksByHost(job)) {
-    const first = (job.hosts[host] ?? 0) * job.seriesGroups;
-    for (const [series, columns] of columnsBySeries(job, chunks))
-      groups.add(first + (job.groupOfSeries[series] ?? 0), samplesOf(job, columns));
+  const series: number[] = [];
+  const numbers: number[] = [];
+  let hostsDone = job.hosts.length;
+  for (const [host, chunks] of [...chunksByHost(job)].sort(([a], [b]) => a - b)) {
+    const firstGroup = (job.hosts[host] ?? 0) * job.seriesGroups;
+    for (const [number, columns] of columnsBySeries(job, chunks)) {
+      const samples = samplesOf(job, columns);
+      if (samples.times.length === 0) continue;
+      function hold({ count, firstMs, first, lastMs, growth }: Stretch): void {
+        series.push(host, number, count, 1);
+        numbers.push(count, firstMs, first, lastMs, growth);
+      }
+      if (job.windows === undefined)
+        groups.add(firstGroup + (job.groupOfSeries[number] ?? 0), samples, job.holdsFirsts ? hold : undefined);
+      else {
+        series.push(host, number, samples.times.length, 0);
+        for (const column of [samples.times, samples.values])
+          for (let at = 0; at < column.length; at++) numbers.push(column[at] ?? 0);
+      }
+    }
+    if (job.windows === undefined || numbers.length < job.windows.numbersMax) continue;
+    hostsDone = host + 1;
+    break;
   }
-  return groups.finish();
+  return { ...groups.finish(), series: Int32Array.from(series), numbers: Float64Array.from(numbers), hostsDone };
 }
 
 /** Chunks that may contain selected samples, oldest first. */
@@ -111,7 +132,7 @@ export interface Accumulators {
   readonly buckets: Map<number, number[]>;
 }
 
-/** Adds the samples of one series, which must be within the steps, to the cells of a group. */
+/** Adds the samples of one series, which must be within the steps, to the cells of a group. Not for the growth of counters. */
 export function addSamples(
   { fn: { kind }, startMs, stepMs, steps }: Pick<Job, 'fn' | 'startMs' | 'stepMs' | 'steps'>,
   into: Accumulators,
@@ -126,7 +147,7 @@ export function addSamples(
     const next = (step + 1) * stepMs;
     let to = steps === 1 ? times.length : from + 1;
     while (to < times.length && (times[to] ?? 0) < next) to++;
-    if (kind === 'rate' || kind === 'increase') addGrowth(kind, into.cells, cell * CELL, samples, from, to);
+    if (kind === 'avg' || kind === 'sum' || kind === 'count') addAll(into.cells, cell * CELL, values, from, to);
     else for (let at = from; at < to; at++) addValue(kind, into, cell, times[at] ?? 0, values[at] ?? 0);
     from = to;
   }
@@ -148,28 +169,36 @@ function addValue(kind: Kind, { cells, buckets }: Accumulators, cell: number, ti
     else cellBuckets.push(bucketOf(value));
   } else {
     addTo(cells, at + 1, value);
-    if (kind === 'stddev') addSquare(cells, at + 3, value);
+    addSquare(cells, at + 3, value);
   }
 }
 
-/** A counter that falls must have been reset to zero. The growth since the last sample before this step counts for this step. */
-function addGrowth(kind: Kind, cells: Float64Array, at: number, { times, values }: Samples, from: number, to: number) {
+/** Like `addTo` for each value, but several times as fast. */
+function addAll(cells: Float64Array, at: number, values: ArrayLike<number>, from: number, to: number): void {
+  let sum = 0;
+  let error = 0;
+  for (let n = from; n < to; n++) {
+    const value = values[n] as number;
+    const next = sum + value;
+    const rounded = next - sum;
+    error += sum - (next - rounded) + (value - rounded);
+    sum = next;
+  }
   cells[at] = (cells[at] ?? 0) + to - from;
-  const base = Math.max(0, from - 1);
-  if (to - base < 2) return;
-  let growth = (values[to - 1] ?? 0) - (values[base] ?? 0);
-  for (let n = base + 1; n < to; n++) if ((values[n] ?? 0) < (values[n - 1] ?? 0)) growth += values[n - 1] ?? 0;
-  const seconds = ((times[to - 1] ?? 0) - (times[base] ?? 0)) / 1000;
-  addTo(cells, at + 1, kind === 'rate' ? growth / seconds : growth);
-  cells[at + 3] = (cells[at + 3] ?? 0) + 1;
+  addTo(cells, at + 1, sum, error);
 }
+
+type ReducedGroups = Omit<Reduced, 'series' | 'numbers' | 'hostsDone'>;
 
 function createGroups(job: Job) {
   const { fn, steps, hostGroups, seriesGroups, top } = job;
   const { kind } = fn;
   const into: Accumulators = { cells: new Float64Array(hostGroups * seriesGroups * steps * CELL), buckets: new Map() };
   const { cells, buckets } = into;
+  const runs: Run[][] = [];
+  const request = { ...job, stepMs: steps === 1 ? null : job.stepMs };
 
+  const cellsOf = (group: number) => cells.subarray(group * steps * CELL, (group + 1) * steps * CELL);
   const sketchOf = (cell: number): Sketch => tally(Int32Array.from(buckets.get(cell) ?? []));
   const isEmpty = (group: number): boolean => {
     for (let cell = group * steps; cell < (group + 1) * steps; cell++) if (cells[cell * CELL] !== 0) return false;
@@ -177,16 +206,22 @@ function createGroups(job: Job) {
   };
 
   return {
-    add: (group: number, samples: Samples): void => addSamples(job, into, group, samples),
-    finish(): Reduced {
+    add(group: number, samples: Samples, hold?: (first: Stretch) => void): void {
+      if (!isGrowth(fn)) return addSamples(job, into, group, samples);
+      const growth = new Growth(request, { cells: cellsOf(group), runs: (runs[group] ??= []) }, hold);
+      growth.addSamples(samples.times, samples.values);
+      growth.endStep();
+    },
+    finish(): ReducedGroups {
       const all = Array.from({ length: hostGroups * seriesGroups }, (_, group) => group).filter((g) => !isEmpty(g));
       const sketches = all.map((group) =>
         kind === 'quantile' ? Array.from({ length: steps }, (_, step) => sketchOf(group * steps + step)) : [],
       );
       const found = all.map((group, at) => ({
         group,
-        cells: cells.subarray(group * steps * CELL, (group + 1) * steps * CELL),
+        cells: cellsOf(group),
         sketches: sketches[at] ?? [],
+        runs: runs[group] ?? [],
       }));
       return top === null ? pack(found, 0) : select(job, found, top);
     },
@@ -197,27 +232,36 @@ interface Group {
   readonly group: number;
   readonly cells: Float64Array;
   readonly sketches: readonly Sketch[];
+  readonly runs: readonly Run[];
 }
 
-function select({ fn }: Job, groups: readonly Group[], { k, lowest, rest }: Top): Reduced {
+/** False if the rate of a group is not just the sum in its cell, so that only the caller can rank it. */
+const isRankable = ({ cells, runs }: Group): boolean =>
+  runs.every(
+    ({ fromMs, toMs }) => runs.length === seriesIn(cells, 0) && fromMs === runs[0]?.fromMs && toMs === runs[0].toMs,
+  );
+
+function select({ fn }: Job, groups: readonly Group[], { k, lowest, rest }: Top): ReducedGroups {
   const values = groups.map(({ cells, sketches }) => valueOf(fn, cells, 0, sketches[0]));
-  const sorted = Float64Array.from(values.filter((value) => !Number.isNaN(value))).sort();
+  const rankable = groups.map(isRankable);
+  const withValue = values.filter((value) => !Number.isNaN(value)).length;
+  const sorted = Float64Array.from(values.filter((value, at) => rankable[at] && !Number.isNaN(value))).sort();
   const last =
     (lowest ? sorted[k - 1] : sorted.at(-k)) ?? (lowest ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY);
   const isTop = (at: number): boolean => {
     const value = values[at] ?? Number.NaN;
-    return lowest ? value <= last : value >= last;
+    return !rankable[at] || (lowest ? value <= last : value >= last);
   };
   const chosen = groups.filter((_, at) => isTop(at));
   const others = rest ? groups.filter((_, at) => !isTop(at)) : [];
-  if (others.length === 0) return pack(chosen, sorted.length);
+  if (others.length === 0) return pack(chosen, withValue);
   const cells = new Float64Array(CELL);
   for (const other of others) mergeCell(fn, cells, 0, other.cells, 0);
   const sketches = fn.kind === 'quantile' ? [mergeSketches(others.flatMap((other) => other.sketches))] : [];
-  return pack([...chosen, { group: REST, cells, sketches }], sorted.length);
+  return pack([...chosen, { group: REST, cells, sketches, runs: others.flatMap(({ runs }) => runs) }], withValue);
 }
 
-function pack(groups: readonly Group[], groupsWithValue: number): Reduced {
+function pack(groups: readonly Group[], groupsWithValue: number): ReducedGroups {
   const sketches = groups.flatMap((group) => group.sketches);
   return {
     groups: Int32Array.from(groups, ({ group }) => group),
@@ -226,5 +270,6 @@ function pack(groups: readonly Group[], groupsWithValue: number): Reduced {
     buckets: Int32Array.from(sketches.flatMap(({ buckets }) => Array.from(buckets))),
     counts: Float64Array.from(sketches.flatMap(({ counts }) => Array.from(counts))),
     groupsWithValue,
+    runs: Float64Array.from(groups.flatMap(({ group, runs }) => runs.flatMap((run) => [group, ...runNumbers(run)]))),
   };
 }

@@ -29,12 +29,18 @@ export interface ReduceRequest {
   readonly inThread?: boolean;
   /** Only the keys of the groups are needed, so no sample is read. It requires `by: ['metric']` or `['series']`, and no steps or labels. */
   readonly onlyNames?: boolean;
+  /** Within a broker: files have the samples before the range, so the first stretch of each counter is held back for them (growth.ts). */
+  readonly holdsFirsts?: boolean;
 }
 
-type Range = Pick<ReduceRequest, 'startMs' | 'endMs' | 'stepMs'>;
+export type Range = Pick<ReduceRequest, 'startMs' | 'endMs' | 'stepMs'>;
 
 export const stepsOf = ({ startMs, endMs, stepMs }: Range): number =>
   stepMs === null ? 1 : Math.floor(endMs / stepMs) - Math.floor(startMs / stepMs) + 1;
+
+/** The step that has this time. A rollup may begin before the range. */
+export const stepOf = ({ startMs, stepMs }: Range, time: Millis): number =>
+  stepMs === null ? 0 : Math.max(0, Math.floor(time / stepMs) - Math.floor(startMs / stepMs));
 
 /** The time at which the first step begins: at or before startMs. */
 export const firstStepOf = ({ startMs, stepMs }: Range): Millis =>

@@ -4,7 +4,7 @@
 //   1. A screen only permits. A broker that reads files returns all hosts.
 //   2. A host is left out only by its whole value, never by a part of it.
 //   3. A host in `kept` is missing only if it would be without the screen. Nothing follows from the absence of another one.
-import { valueOf } from './cells.ts';
+import { seriesIn, valueOf } from './cells.ts';
 import type { ReduceRequest } from './request.ts';
 
 export interface Screen {
@@ -29,6 +29,8 @@ export function hostTestOf({ screen, fn, by, labels, stepMs, top }: ReduceReques
   const kept = new Set(screen.kept);
   return (host, cells, at) => {
     const value = valueOf(fn, cells, at);
-    return (isBelow ? value < limit : value > limit) || kept.has(host);
+    // The rate of several series may be less than their sum (rate.ts).
+    const mayBeLess = fn.kind === 'rate' && seriesIn(cells, at) > 1;
+    return (isBelow ? value < limit || mayBeLess : value > limit) || kept.has(host);
   };
 }

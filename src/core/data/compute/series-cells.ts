@@ -2,16 +2,18 @@
 import type { RollupField } from '../blocks/rollup-chunk.ts';
 import { cached } from '../../base/cached.ts';
 import type { SeriesDefinition } from '../model/frame.ts';
-import { asRollups, type Span, spansOf } from '../history/spans.ts';
+import type { Span } from '../history/spans.ts';
 import type { HostId } from '../../base/ids.ts';
-import { NO_SAMPLES, type TimesAndValues } from '../series/sorted-samples.ts';
+import type { TimesAndValues } from '../series/sorted-samples.ts';
 import { each, type Work } from '../../base/work.ts';
 import { addExtreme, addMoment, addTo, CELL, mergeCell, momentsOf, valueOf } from './cells.ts';
 import type { ReduceFunction } from './functions.ts';
 import { Groups, hostKey, joinedKey, type Key, type LabelSelection, selectLabels, seriesGroupKey } from './groups.ts';
+import { type FirstStretch, Growth, isGrowth, type Stretch } from './growth.ts';
 import type { PartialResult } from './partial.ts';
+import type { Run } from './rate.ts';
 import { addSamples } from './reduce.ts';
-import { checkCells, firstStepOf, type ReduceRequest, stepsOf } from './request.ts';
+import { checkCells, type Range, type ReduceRequest, stepOf, stepsOf } from './request.ts';
 import { mergeSketches, type Sketch, tally } from './sketch.ts';
 
 /** For quantiles, the buckets of this many samples are collected before they are counted. They take 4 MB. */
@@ -36,12 +38,22 @@ export const REDUCED_FIELDS: Readonly<Record<ReduceFunction['kind'], readonly Ro
   quantile: [],
 };
 
-export interface Group {
+interface Group {
   readonly key: readonly string[];
   readonly cells: Float64Array;
   readonly sketches: Sketch[];
+  readonly runs: Run[];
 }
 
+export interface AddedSeries {
+  readonly host: HostId;
+  readonly hostLabels: Readonly<Record<string, string>> | undefined;
+  readonly definition: SeriesDefinition;
+  /** For a counter in files: its first stretch in memory (growth.ts). */
+  readonly next?: Stretch | undefined;
+}
+
+/** Adding a series throws VedetteError INVALID_ARGUMENT if the result has too many values. */
 export class SeriesCells {
   readonly #selection: LabelSelection | null;
   readonly #request: ReduceRequest;
@@ -53,6 +65,7 @@ export class SeriesCells {
   readonly #groupsByHost: Map<number, Group>[] = [];
   readonly #groups: Group[] = [];
   readonly #uncounted = new Map<Group, Map<number, number[]>>();
+  readonly #firsts: FirstStretch[] = [];
   #uncountedSamples = 0;
 
   constructor(asked: ReduceRequest) {
@@ -61,11 +74,10 @@ export class SeriesCells {
     this.#steps = stepsOf(asked);
   }
 
-  /** @throws VedetteError INVALID_ARGUMENT if the result has too many values. */
-  groupOf(host: HostId, labels: Readonly<Record<string, string>> | undefined, definition: SeriesDefinition): Group {
+  #groupOf({ host, hostLabels, definition }: AddedSeries): Group {
     const { fn, by } = this.#request;
     const own = cached(this.#hosts, host, () => {
-      const key = hostKey(by, host, labels);
+      const key = hostKey(by, host, hostLabels);
       return { key, groups: (this.#groupsByHost[this.#hostGroups.numberOf(key)] ??= new Map()) };
     });
     const number = cached(this.#numbers, definition, () => this.#seriesGroups.numberOf(seriesGroupKey(by, definition)));
@@ -75,51 +87,62 @@ export class SeriesCells {
         key: joinedKey(this.#seriesGroups.keys[number], own.key),
         cells: new Float64Array(this.#steps * CELL),
         sketches: fn.kind === 'quantile' ? new Array<Sketch>(this.#steps).fill(NO_SKETCH) : [],
+        runs: [],
       };
       this.#groups.push(group);
       return group;
     });
   }
 
+  /** Null unless the function is the growth of counters. */
+  #growthOf({ host, definition }: AddedSeries, group: Group): Growth | null {
+    const { fn, holdsFirsts } = this.#request;
+    const hold = (first: Stretch) => this.#firsts.push({ host, definition, ...first });
+    return isGrowth(fn) ? new Growth(this.#request, group, holdsFirsts ? hold : undefined) : null;
+  }
+
   /** @param samples all of one series in the range. Up to `SLICE_SAMPLES` are added before the first pause. */
-  *addSamples(group: Group, { times, values }: TimesAndValues): Work<void> {
+  *addSamples(series: AddedSeries, { times, values }: TimesAndValues): Work<void> {
     const { fn, startMs, stepMs } = this.#request;
     const grid = { fn, startMs, stepMs: stepMs ?? 0, steps: this.#steps };
-    // The growth of a slice begins in the slice before it.
-    if (times.length > SLICE_SAMPLES && (fn.kind === 'rate' || fn.kind === 'increase'))
-      return yield* this.addSpans(group, spansOf(asRollups(NO_SAMPLES), [], asRollups({ times, values })));
+    const group = this.#groupOf(series);
+    const growth = this.#growthOf(series, group);
     for (let from = 0; from < times.length; from += SLICE_SAMPLES) {
       const to = from + SLICE_SAMPLES;
       const slice = { times: times.subarray(from, to), values: values.subarray(from, to) };
       const buckets = fn.kind === 'quantile' ? cached(this.#uncounted, group, () => new Map()) : new Map();
-      addSamples(grid, { cells: group.cells, buckets }, 0, slice);
+      if (growth === null) addSamples(grid, { cells: group.cells, buckets }, 0, slice);
+      else growth.addSamples(slice.times, slice.values);
       this.#uncountedSamples += slice.times.length;
       if (this.#uncountedSamples > UNCOUNTED_MAX) yield* this.#countBuckets();
       yield 200 + 4 * slice.times.length;
     }
+    if (series.next !== undefined) growth?.add(series.next);
+    growth?.endStep();
   }
 
   /** @param spans all of one series in the range. No rollup may be in two steps. Not for quantiles. */
-  *addSpans({ cells }: Group, spans: Iterable<Span>): Work<void> {
-    const { fn, stepMs } = this.#request;
-    const grid = { startMs: firstStepOf(this.#request), stepMs: stepMs ?? Number.POSITIVE_INFINITY };
-    const growth = fn.kind === 'rate' || fn.kind === 'increase' ? new Growth(cells, fn.kind === 'rate') : null;
+  *addSpans(series: AddedSeries, spans: Iterable<Span>): Work<void> {
+    const group = this.#groupOf(series);
+    const growth = this.#growthOf(series, group);
     for (const span of spans) {
-      if (growth === null) addRollups(fn, cells, grid, span);
-      else growth.add(grid, span);
+      if (growth === null) addRollups(this.#request.fn, group.cells, this.#request, span);
+      else growth.addSpan(span);
       yield 20 + 2 * (span.to - span.from);
     }
-    growth?.endCell();
+    if (series.next !== undefined) growth?.add(series.next);
+    growth?.endStep();
   }
 
   /** The result has all hosts of a top k. */
-  *finish(): Work<Pick<PartialResult, 'groups' | 'groupsWithValue'>> {
-    const { fn, top } = this.#request;
+  *finish(): Work<Pick<PartialResult, 'groups' | 'groupsWithValue' | 'firsts'>> {
+    const { fn, top, holdsFirsts } = this.#request;
     const groups = this.#groups;
+    const held = holdsFirsts ? { firsts: this.#firsts } : {};
     yield* this.#countBuckets();
-    if (this.#selection !== null) return yield* this.#selection.select(groups);
+    if (this.#selection !== null) return { ...(yield* this.#selection.select(groups)), ...held };
     const hasValue = ({ cells, sketches }: Group) => !Number.isNaN(valueOf(fn, cells, 0, sketches[0]));
-    return { groups, groupsWithValue: top === null ? 0 : groups.filter(hasValue).length };
+    return { groups, groupsWithValue: top === null ? 0 : groups.filter(hasValue).length, ...held };
   }
 
   *#countBuckets(): Work<void> {
@@ -136,23 +159,14 @@ export class SeriesCells {
   }
 }
 
-interface Grid {
-  readonly startMs: number;
-  readonly stepMs: number;
-}
-
-/** Without steps, a rollup may begin before the range. */
-const cellAt = ({ startMs, stepMs }: Grid, time: number): number =>
-  Math.max(0, Math.floor((time - startMs) / stepMs)) * CELL;
-
 const moments = new Float64Array(CELL);
 
-function addRollups(fn: ReduceFunction, cells: Float64Array, grid: Grid, { rollups, from, to }: Span): void {
+function addRollups(fn: ReduceFunction, cells: Float64Array, range: Range, { rollups, from, to }: Span): void {
   const { kind } = fn;
   const { firstTimes, counts, sums } = rollups;
   for (let row = from; row < to; row++) {
     const time = firstTimes[row] ?? 0;
-    const at = cellAt(grid, time);
+    const at = stepOf(range, time) * CELL;
     const count = counts[row] ?? 0;
     if (kind === 'stddev') {
       moments.set(momentsOf(count, sums[row] ?? 0, rollups.squares[row] ?? 0));
@@ -165,57 +179,5 @@ function addRollups(fn: ReduceFunction, cells: Float64Array, grid: Grid, { rollu
     else if (kind === 'last') addMoment(cells, at, true, rollups.lastTimes[row] ?? 0, rollups.lasts[row] ?? 0, 0, 1);
     else addTo(cells, at + 1, sums[row] ?? 0);
     cells[at] = (cells[at] ?? 0) + count;
-  }
-}
-
-const growthFrom = (before: number, value: number): number => (value >= before ? value - before : value);
-
-/** The growth of one counter. That since the last sample before a step counts for the step. */
-class Growth {
-  readonly #cells: Float64Array;
-  readonly #isRate: boolean;
-  /** The growth in the current cell, and its rounding error. */
-  readonly #sum = new Float64Array(2);
-  #at = -1;
-  #baseMs = 0;
-  /** The latest sample so far. */
-  #lastMs = Number.NEGATIVE_INFINITY;
-  #last = 0;
-
-  constructor(cells: Float64Array, isRate: boolean) {
-    this.#cells = cells;
-    this.#isRate = isRate;
-  }
-
-  add(grid: Grid, { rollups, from, to }: Span): void {
-    for (let row = from; row < to; row++) {
-      const firstMs = rollups.firstTimes[row] ?? 0;
-      const lastMs = rollups.lastTimes[row] ?? 0;
-      const first = rollups.firsts[row] ?? 0;
-      const at = cellAt(grid, firstMs);
-      const isFirst = this.#at < 0;
-      if (at !== this.#at) {
-        this.endCell();
-        this.#at = at;
-        this.#baseMs = isFirst ? firstMs : this.#lastMs;
-      }
-      this.#cells[at] = (this.#cells[at] ?? 0) + (rollups.counts[row] ?? 0);
-      // A late sample makes a rollup begin within an earlier one. Its lower value is no reset.
-      if (lastMs < this.#lastMs) continue;
-      const between = firstMs < this.#lastMs ? -growthFrom(first, this.#last) : growthFrom(this.#last, first);
-      addTo(this.#sum, 0, (rollups.increases[row] ?? 0) + (isFirst ? 0 : between));
-      this.#lastMs = lastMs;
-      this.#last = rollups.lasts[row] ?? 0;
-    }
-  }
-
-  endCell(): void {
-    const seconds = (this.#lastMs - this.#baseMs) / 1000;
-    const [sum = 0, error = 0] = this.#sum;
-    const growth = Number.isFinite(sum) ? sum + error : sum;
-    this.#sum.fill(0);
-    if (this.#at < 0 || seconds <= 0) return;
-    addTo(this.#cells, this.#at + 1, this.#isRate ? growth / seconds : growth);
-    this.#cells[this.#at + 3] = (this.#cells[this.#at + 3] ?? 0) + 1;
   }
 }

@@ -1,11 +1,12 @@
 // Layout of the shared memory that holds a broker's recent rows. Worker threads read it in place. native/slab.h has the same layout.
 //
-//   slab:     | chunk 0 | chunk 1 | chunk 2 |  …  free  …  | header 2 | header 1 | header 0 |
+//   slab:     | chunk 0 | chunk 1 | chunk 2 |  …  free  …  | header 2 | header 1 | header 0 | filling |
 //   chunk:    | 32 times | 32 values of series 0 | 32 values of series 1 | …                      float64 each
 //   header:   | first time | last time | interval | host | schema | where the chunk begins | rows |    3 × float64, 4 × int32
 //
 // A chunk has up to 32 rows of one host. `host` and `schema` are numbers that stand for that host and its list of series. `interval` is the
 // time between rows if it is constant, else 0. With it, native functions need not read the times.
+// `filling` is a float64 that changes when a slab is reused, so that a thread knows when its summaries of the chunks are void (native/summaries.h).
 // A chunk may be packed instead (packed-chunk.ts). Then `rows` has a flag.
 // Only the main thread writes. It stores the row count last, atomically; readers never look beyond that count.
 
@@ -16,6 +17,9 @@ const HEADER_LENGTH = 5;
 /** Host number of a chunk that was dropped. */
 const DROPPED = -1;
 const PACKED_FLAG = 256;
+
+/** Counts for all slabs together, because a new slab may get the address of an old one. */
+let fillings = 0;
 
 /** Size of a chunk, in float64. */
 export const chunkLength = (series: number): number => CHUNK_ROWS * (1 + series);
@@ -33,11 +37,12 @@ export class Slab {
 
   /** Index in `numbers` where the headers start if there are `count` of them. */
   headersFrom(count: number): number {
-    return this.numbers.length - count * HEADER_LENGTH;
+    return this.numbers.length - 1 - count * HEADER_LENGTH;
   }
 
   /** @param at index in `numbers` where the chunk begins. */
   begin(header: number, host: number, schema: number, at: number): void {
+    if (header === 0) this.numbers[this.numbers.length - 1] = ++fillings;
     const word = this.headersFrom(header + 1) * 2;
     this.words[word + 6] = host;
     this.words[word + 7] = schema;

@@ -6,7 +6,9 @@ import { cached } from '../../base/cached.ts';
 import { CELL, valueOf } from '../compute/cells.ts';
 import { parseFunction } from '../compute/functions.ts';
 import { groupsByKey, mergeGroups, type PartialGroup, type PartialResult, widened } from '../compute/partial.ts';
+import type { Run } from '../compute/rate.ts';
 import type { ReduceRequest } from '../compute/request.ts';
+import type { Sketch } from '../compute/sketch.ts';
 import { VedetteError } from '../../base/errors.ts';
 import { each, type Work } from '../../base/work.ts';
 
@@ -31,12 +33,14 @@ export async function fullestDisks(request: ReduceRequest, { read, run }: Fulles
   const hostOf = ({ key }: PartialGroup) => key?.[by.indexOf('host')] ?? '';
   let missingThroughMs: number | null = null;
   let isWidened = false;
+  let lacksRuns = false;
   async function groupsOf(asked: ReduceRequest): Promise<PartialGroup[]> {
     const partials = await read(asked);
     for (const partial of partials) {
       if (partial.missingThroughMs !== null)
         missingThroughMs = Math.max(missingThroughMs ?? 0, partial.missingThroughMs);
       isWidened ||= partial.isWidened === true;
+      lacksRuns ||= partial.lacksRuns === true;
     }
     return run(wholeGroups(asked, partials));
   }
@@ -68,6 +72,7 @@ export async function fullestDisks(request: ReduceRequest, { read, run }: Fulles
     groupsWithValue: groups.filter(hasValue).length,
     missingThroughMs,
     ...widened(isWidened),
+    ...(lacksRuns ? { lacksRuns } : {}),
   };
 }
 
@@ -87,17 +92,18 @@ function* fullestOf(
   flags: readonly PartialGroup[],
 ): Work<PartialGroup[]> {
   const readOnly = new Map(flags.map(({ key, cells }) => [JSON.stringify(key), cells]));
-  const fullest = new Map<string, PartialGroup & { readonly sketches: PartialGroup['sketches'][number][] }>();
+  const fullest = new Map<string, PartialGroup & { readonly sketches: Sketch[]; runs: readonly Run[] }>();
   yield* each(
     mounts,
     ({ cells }) => 200 + cells.length,
-    ({ key: ofMount, cells, sketches }) => {
+    ({ key: ofMount, cells, sketches, runs = [] }) => {
       const key = ofMount?.slice(0, keyLength) ?? [];
       const flag = readOnly.get(JSON.stringify([ofMount?.[by.indexOf('host')], ofMount?.[by.indexOf(MOUNT)]]));
       const best = cached(fullest, JSON.stringify(key), () => ({
         key,
         cells: new Float64Array(cells.length),
         sketches: sketches.map(() => ({ buckets: new Int32Array(), counts: new Float64Array() })),
+        runs: [],
       }));
       for (let step = 0, at = 0; at < cells.length; step++, at += CELL) {
         const sketch = sketches[step];
@@ -106,6 +112,8 @@ function* fullestOf(
         if (value <= valueOf(fn, best.cells, at, best.sketches[step])) continue;
         best.cells.set(cells.subarray(at, at + CELL), at);
         if (sketch !== undefined) best.sketches[step] = sketch;
+        if (fn.kind === 'rate')
+          best.runs = [...best.runs.filter((run) => run.step !== step), ...runs.filter((run) => run.step === step)];
       }
     },
   );

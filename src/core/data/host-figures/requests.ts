@@ -84,14 +84,15 @@ export function withOldAgents(request: ReduceRequest): WithOldAgents | null {
       yield* each(
         partial.groups,
         ({ cells }) => 200 + cells.length,
-        ({ key, cells: all, sketches }) => {
+        ({ key, cells: all, sketches, runs }) => {
           if (key === null) return;
           const better = key.at(-1) === name ? [] : (totals.get(identityOf(key)) ?? []);
           const cells = better.length === 0 ? all : all.slice();
           for (const total of better)
             for (let at = 0; at < cells.length; at += CELL)
               if (!Number.isNaN(valueOf(fn, total.cells, at))) cells.fill(0, at, at + CELL);
-          groups.push({ key: key.slice(0, by.length), cells, sketches });
+          const left = runs?.filter(({ step }) => cells[step * CELL] !== 0);
+          groups.push({ key: key.slice(0, by.length), cells, sketches, runs: left });
           if (!Number.isNaN(valueOf(fn, cells, 0))) withValue.add(identityOf(key));
         },
       );

@@ -1,5 +1,6 @@
 // Functions over a window of samples, such as `rate(x[5m])`. A window excludes its left edge, as in Prometheus 3.
 import type { Millis } from '../../base/ids.ts';
+import type { Stretch } from '../compute/growth.ts';
 import { ACCUMULATORS, quantileOf } from './accumulators.ts';
 
 /** The samples `from` to `to` (exclusive) of a series. */
@@ -25,18 +26,16 @@ type WindowFunction = (window: Window, parameter: number, second: number) => num
 const seconds = (ms: Millis): number => ms / 1000;
 const at = (numbers: Float64Array, index: number): number => numbers[index] as number;
 
-/** Growth from the first to the last sample, extended to each edge of the window if a sample is close to it, or else by half an interval. */
-function extrapolated(window: Window, isCounter: boolean, isRate: boolean): number | undefined {
-  const { times, values, from, to, startMs, endMs } = window;
-  const last = to - 1;
-  if (last - from < 1) return undefined;
-  const first = values[from] as number;
-  const firstMs = times[from] as number;
-  const lastMs = times[last] as number;
-  let growth = (values[last] as number) - first;
-  if (isCounter && window.drops?.length !== 0) growth = withResets(window, growth);
+/** Extends the growth from the first to the last sample to each edge of the window if a sample is close to it, or else by half an interval. */
+export function extrapolate(
+  { count, firstMs, first, lastMs, growth }: Stretch,
+  { startMs, endMs }: Pick<Window, 'startMs' | 'endMs'>,
+  isCounter: boolean,
+  isRate: boolean,
+): number | undefined {
+  if (count < 2) return undefined;
   const span = (lastMs - firstMs) / 1000;
-  const between = span / (last - from);
+  const between = span / (count - 1);
   let before = (firstMs - startMs) / 1000;
   let after = (endMs - lastMs) / 1000;
   if (before >= between * 1.1) before = between / 2;
@@ -44,7 +43,22 @@ function extrapolated(window: Window, isCounter: boolean, isRate: boolean): numb
   if (isCounter && growth > 0 && first >= 0) before = Math.min(before, span * (first / growth));
   if (after >= between * 1.1) after = between / 2;
   const factor = (span + before + after) / span;
-  return growth * (isRate ? factor / seconds(endMs - startMs) : factor);
+  return growth * (isRate ? factor / ((endMs - startMs) / 1000) : factor);
+}
+
+/** One for all windows, because a new one for each would cost more than the formula. */
+export const stretch = { count: 0.5, firstMs: 0.5, first: 0.5, lastMs: 0.5, growth: 0.5 };
+
+function extrapolated(window: Window, isCounter: boolean, isRate: boolean): number | undefined {
+  const { times, values, from, to } = window;
+  const first = values[from] as number;
+  const growth = (values[to - 1] as number) - first;
+  stretch.count = to - from;
+  stretch.firstMs = times[from] as number;
+  stretch.first = first;
+  stretch.lastMs = times[to - 1] as number;
+  stretch.growth = isCounter && window.drops?.length !== 0 ? withResets(window, growth) : growth;
+  return extrapolate(stretch, window, isCounter, isRate);
 }
 
 /** Adds what a counter has lost by its resets between samples of the window. */

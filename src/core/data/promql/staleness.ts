@@ -5,7 +5,7 @@ import { timeOf as timeOfStep } from './samples.ts';
 import type { Selection } from './select.ts';
 
 /** A series ends when it has no sample for this time, and for this many of its intervals. Hosts become stale by the same rule (limits.shard). */
-const AFTER_MS = 15_000;
+export const AFTER_MS = 15_000;
 const AFTER_SAMPLES = 3;
 /** The longest of this many recent intervals counts, so that a series with irregular samples does not end all the time. */
 const INTERVALS = 4;

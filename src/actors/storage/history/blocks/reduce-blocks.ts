@@ -1,8 +1,10 @@
 // Aggregates over blocks. Whole minutes come from rollups where a series has them, and the rest from samples (core/data/history/spans.ts).
 import { type Chunk, countOf } from '../../../../core/data/blocks/format.ts';
 import { byFirstTime, type LoadedChunks, Unpacker } from '../../../../core/data/blocks/unpacker.ts';
+import { type FirstStretch, isGrowth } from '../../../../core/data/compute/growth.ts';
 import { type PartialResult, widened } from '../../../../core/data/compute/partial.ts';
-import { REDUCED_FIELDS, SeriesCells } from '../../../../core/data/compute/series-cells.ts';
+import { type AddedSeries, REDUCED_FIELDS, SeriesCells } from '../../../../core/data/compute/series-cells.ts';
+import { cached } from '../../../../core/base/cached.ts';
 import { invalidArgument } from '../../../../core/base/errors.ts';
 import {
   correctRollups,
@@ -22,12 +24,14 @@ import {
   isRolledUp,
   isRollups,
 } from '../../../../core/data/history/spans.ts';
-import { samplesIn, type Span, spansOf, without } from '../../../../core/data/history/spans.ts';
+import { samplesIn, spansOf, without } from '../../../../core/data/history/spans.ts';
 import type { HostId, Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
+import type { SeriesDefinition } from '../../../../core/data/model/frame.ts';
+import { seriesKey } from '../../../../core/data/model/names.ts';
 import { between, NO_SAMPLES, overlaid, type TimesAndValues } from '../../../../core/data/series/sorted-samples.ts';
 import { MINUTE_MS } from '../../../../core/base/text/units.ts';
-import { mapped, type Work } from '../../../../core/base/work.ts';
+import { each, mapped, type Work } from '../../../../core/base/work.ts';
 import { runPaced } from '../../../../streams/run-work.ts';
 import type { HistoryReduce, StoredHost } from '../history-store.ts';
 import { type BlockRead, SeriesTable } from './block-read.ts';
@@ -66,7 +70,7 @@ export async function reduceBlocks(
     addRecent(recent, query.recent, { ...filter, startMs: request.startMs, endMs: endOf(query) - 1 }),
     read.pace,
   );
-  await runPaced(addRecent(reduction.next, query.next, { ...filter, endMs: request.endMs }), read.pace);
+  await runPaced(reduction.noteNext(), read.pace);
   const onlyRecent = new Set(recent.all);
   async function reduceAll(all: readonly SeriesChunks[], shard: ShardBlocks): Promise<void> {
     function plan(series: SeriesChunks): Planned {
@@ -83,6 +87,7 @@ export async function reduceBlocks(
   }
   for (const shard of shards) await reduceAll((await read.find(shard.blocks, filter, tableFor(request))).all, shard);
   await reduceAll([...onlyRecent], NO_BLOCKS);
+  await runPaced(reduction.addOnlyNext(), read.pace);
   const missingThroughMs = latest(reduction.expiredMs, ...shards.map((shard) => shard.missingThroughMs()));
   return {
     ...(await runPaced(reduction.cells.finish(), read.pace)),
@@ -93,7 +98,7 @@ export async function reduceBlocks(
 
 /** As in memory, a counter goes on growing when its unit changes. */
 const tableFor = ({ fn }: HistoryReduce['request']): SeriesTable =>
-  fn.kind === 'rate' || fn.kind === 'increase'
+  isGrowth(fn)
     ? new SeriesTable(({ series, labels }) => `${series.metric} ${labels}`)
     : new SeriesTable();
 
@@ -101,22 +106,43 @@ const NO_BLOCKS: ShardBlocks = { blocks: [], samplesFromMs: 0, hasAllRollups: tr
 
 class Reduction {
   readonly cells: SeriesCells;
-  /** See `HistoryReduce.next`. */
-  readonly next: SeriesTable;
   /** The last time whose samples were needed, and have expired. */
   expiredMs: Millis | null = null;
   /** True if a rollup at either end has samples from beyond the range. */
   isWidened = false;
   readonly #query: HistoryReduce;
   readonly #hosts: ReadonlyMap<HostId, StoredHost>;
+  /** The stretches of `HistoryReduce.next` that are not added yet, by host and series. */
+  readonly #next = new Map<HostId, Map<string, FirstStretch>>();
   readonly #samples = new Unpacker();
   readonly #lasting = new Unpacker();
 
   constructor(query: HistoryReduce) {
     this.cells = new SeriesCells(query.request);
-    this.next = tableFor(query.request);
     this.#query = query;
     this.#hosts = new Map(query.hosts.map((one) => [one.host, one]));
+  }
+
+  noteNext(): Work<void> {
+    return each(this.#query.next, 100, (next) =>
+      cached(this.#next, next.host, () => new Map()).set(seriesKey(next.definition), next),
+    );
+  }
+
+  /** Adds the counters that begin in memory. */
+  *addOnlyNext(): Work<void> {
+    for (const ofHost of this.#next.values())
+      for (const { host, definition } of ofHost.values()) {
+        yield* this.cells.addSamples(this.#take(host, definition), NO_SAMPLES);
+        yield 200;
+      }
+  }
+
+  #take(host: HostId, filed: SeriesDefinition): AddedSeries {
+    const ofHost = this.#next.get(host);
+    const next = ofHost?.get(seriesKey(filed));
+    ofHost?.delete(seriesKey(filed));
+    return { host, hostLabels: this.#hosts.get(host)?.labels, definition: next?.definition ?? filed, next };
   }
 
   plan(series: SeriesChunks, { samplesFromMs, hasAllRollups }: ShardBlocks): Planned {
@@ -159,17 +185,11 @@ class Reduction {
     const { host, definition, sinceMs } = series;
     const { fn, startMs } = this.#query.request;
     const endMs = endOf(this.#query) - 1;
-    const group = () => this.cells.groupOf(host, this.#hosts.get(host)?.labels, definition.series);
-    const next = this.next.get(host, definition)?.recent;
     const within = (all: TimesAndValues) => between(all, Math.max(startMs, sinceMs), endMs);
     if (sampled === null) {
       const samples = within(yield* measuredSamples(this.#samples, loaded, { ...series, chunks: planned }, endMs));
-      if (samples.times.length === 0) return;
-      if (next === undefined) return yield* this.cells.addSamples(group(), samples);
-      return yield* this.cells.addSpans(
-        group(),
-        withNext([...spansOf(asRollups(NO_SAMPLES), [], asRollups(samples))], next),
-      );
+      if (samples.times.length > 0) yield* this.cells.addSamples(this.#take(host, definition.series), samples);
+      return;
     }
     const found = planned.filter((chunk) => loaded.has(chunk));
     const marks = yield* this.#lasting.samples(loaded, found.filter(isMarks));
@@ -183,14 +203,8 @@ class Reduction {
     const samples = within(withLater(overlaid(rolledUp, others), overlaid(samplesIn(marks, sampled), series.recent)));
     const [fromMs, toMs] = minutesOf(this.#query);
     const spans = [...spansOf(rollups, without(sampled, Math.max(fromMs, sinceMs), toMs + 1), asRollups(samples))];
-    if (spans.length > 0) yield* this.cells.addSpans(group(), withNext(spans, next));
+    if (spans.length > 0) yield* this.cells.addSpans(this.#take(host, definition.series), spans);
   }
-}
-
-/** The next sample adds its growth, but another result counts it. */
-function withNext(spans: readonly Span[], next: TimesAndValues | undefined): readonly Span[] {
-  if (next === undefined) return spans;
-  return [...spans, { rollups: { ...asRollups(next), counts: Float64Array.of(0) }, from: 0, to: 1 }];
 }
 
 function checked(planned: Planned): Planned {

@@ -64,7 +64,7 @@ const HostList = z.object({
 const warnings = texts.exactOptional().describe('Points out names in the query that nobody reports.');
 const estimateReason = text
   .exactOptional()
-  .describe('Set if rollups have replaced expired samples, and that may change the result.');
+  .describe('Says why the result may not be exact, as when rollups have replaced expired samples.');
 
 const Column = z.object({
   metric: text,

@@ -1,0 +1,148 @@
+// Adds the growth of one counter to the cells of its group. A counter that falls was reset to zero, and the growth since the last sample
+// before a step counts for that step.
+//
+// So the steps of a counter whose older samples are in files cannot be computed apart. Memory holds back its first stretch of the counter,
+// and the files add it after their own samples.
+import type { HostId, Millis } from '../../base/ids.ts';
+import type { Span } from '../history/spans.ts';
+import type { SeriesDefinition } from '../model/frame.ts';
+import { addTo, CELL } from './cells.ts';
+import type { ReduceFunction } from './functions.ts';
+import { fillsStep, type Run } from './rate.ts';
+import { type Range, stepOf } from './request.ts';
+
+/** Successive samples of a counter. */
+export interface Stretch {
+  readonly count: number;
+  readonly firstMs: Millis;
+  readonly first: number;
+  readonly lastMs: Millis;
+  /** From the first sample to the last one. */
+  readonly growth: number;
+}
+
+/** The size of a stretch in a list of numbers, which has its fields in the order above. */
+export const STRETCH = 5;
+
+export function stretchAt(numbers: Float64Array, at: number): Stretch {
+  const [count = 0, firstMs = 0, first = 0, lastMs = 0, growth = 0] = numbers.subarray(at, at + STRETCH);
+  return { count, firstMs, first, lastMs, growth };
+}
+
+/** The samples that a counter has in its first step in memory. */
+export interface FirstStretch extends Stretch {
+  readonly host: HostId;
+  readonly definition: SeriesDefinition;
+}
+
+export const isGrowth = ({ kind }: ReduceFunction): boolean => kind === 'rate' || kind === 'increase';
+
+const growthFrom = (before: number, value: number): number => (value >= before ? value - before : value);
+
+export interface GrowingGroup {
+  readonly cells: Float64Array;
+  readonly runs: Run[];
+}
+
+export class Growth {
+  readonly #request: Range & { readonly fn: ReduceFunction };
+  readonly #group: GrowingGroup;
+  #hold: ((first: Stretch) => void) | undefined;
+  /** The growth in the current step, and its rounding error. */
+  readonly #sum = new Float64Array(2);
+  #step = -1;
+  #samples = 0;
+  /** The sample at which the growth of the current step begins, and the number of intervals since. */
+  #baseMs = 0;
+  #base = 0;
+  #intervals = 0;
+  /** The latest sample so far. */
+  #lastMs = Number.NEGATIVE_INFINITY;
+  #last = 0;
+
+  /** @param hold gets the first step instead of the group. */
+  constructor(request: Range & { readonly fn: ReduceFunction }, group: GrowingGroup, hold?: (first: Stretch) => void) {
+    this.#request = request;
+    this.#group = group;
+    this.#hold = hold;
+  }
+
+  addSamples(times: ArrayLike<number>, values: ArrayLike<number>): void {
+    const { stepMs } = this.#request;
+    for (let from = 0, to = 1; from < times.length; from = to++) {
+      const firstMs = times[from] as number;
+      const first = values[from] as number;
+      const nextMs = stepMs === null ? Number.POSITIVE_INFINITY : (Math.floor(firstMs / stepMs) + 1) * stepMs;
+      let last = first;
+      let lost = 0;
+      for (; to < times.length && (times[to] as number) < nextMs; to++) {
+        const value = values[to] as number;
+        if (value < last) lost += last;
+        last = value;
+      }
+      const growth = to - from === 1 ? 0 : last - first + lost;
+      this.add({ count: to - from, firstMs, first, lastMs: times[to - 1] as number, growth }, last);
+    }
+  }
+
+  addSpan({ rollups, from, to }: Span): void {
+    const { counts, firstTimes, firsts, lastTimes, lasts, increases } = rollups;
+    for (let row = from; row < to; row++) {
+      const stretch = {
+        count: counts[row] ?? 0,
+        firstMs: firstTimes[row] ?? 0,
+        first: firsts[row] ?? 0,
+        lastMs: lastTimes[row] ?? 0,
+        growth: increases[row] ?? 0,
+      };
+      this.add(stretch, lasts[row] ?? 0);
+    }
+  }
+
+  /** The stretch must be within one step. @param last its last value, which only a later stretch needs. */
+  add({ count, firstMs, first, lastMs, growth }: Stretch, last = Number.NaN): void {
+    const step = stepOf(this.#request, firstMs);
+    const isFirst = this.#step < 0;
+    if (step !== this.#step) {
+      this.endStep();
+      this.#step = step;
+      this.#baseMs = isFirst ? firstMs : this.#lastMs;
+      this.#base = isFirst ? first : this.#last;
+    }
+    this.#samples += count;
+    this.#intervals += isFirst ? count - 1 : count;
+    // A late sample makes a rollup begin within an earlier one. Its lower value is no reset.
+    if (lastMs < this.#lastMs) return;
+    const between = firstMs < this.#lastMs ? -growthFrom(first, this.#last) : growthFrom(this.#last, first);
+    addTo(this.#sum, 0, growth + (isFirst ? 0 : between));
+    this.#lastMs = lastMs;
+    this.#last = last;
+  }
+
+  /** Call it after the last samples. */
+  endStep(): void {
+    if (this.#step < 0) return;
+    const sum = this.#sum[0] as number;
+    const growth = Number.isFinite(sum) ? sum + (this.#sum[1] as number) : sum;
+    if (this.#hold === undefined) this.#addToGroup(growth);
+    else this.#hold({ count: this.#samples, firstMs: this.#baseMs, first: this.#base, lastMs: this.#lastMs, growth });
+    this.#hold = undefined;
+    this.#sum[0] = this.#sum[1] = this.#samples = this.#intervals = 0;
+  }
+
+  #addToGroup(growth: number): void {
+    const { cells, runs } = this.#group;
+    const at = this.#step * CELL;
+    const spanMs = this.#lastMs - this.#baseMs;
+    cells[at] = (cells[at] ?? 0) + this.#samples;
+    if (spanMs <= 0) return;
+    cells[at + 3] = (cells[at + 3] ?? 0) + 1;
+    if (this.#request.fn.kind === 'increase') return addTo(cells, at + 1, growth);
+    const rate = growth / (spanMs / 1000);
+    addTo(cells, at + 1, rate);
+    cells[at + 4] = Math.max(cells[at + 4] ?? 0, this.#lastMs);
+    const intervalMs = spanMs / this.#intervals;
+    const run = { step: this.#step, fromMs: this.#baseMs, toMs: this.#lastMs, intervalMs, rate };
+    if (!fillsStep(this.#request, run)) runs.push(run);
+  }
+}

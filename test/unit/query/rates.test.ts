@@ -1,0 +1,120 @@
+// The rate of a host or a group whose series come and go (core/data/compute/rate.ts), wherever their samples are.
+import { strict as assert } from 'node:assert';
+import { suite } from 'uvu';
+import { topKResponse } from '../../../src/actors/query/queries/aggregate-messages.ts';
+import { finish } from '../../../src/core/base/work.ts';
+import { CELL } from '../../../src/core/data/compute/cells.ts';
+import { decodePart, encodePart } from '../../../src/core/data/compute/codec.ts';
+import { parseFunction } from '../../../src/core/data/compute/functions.ts';
+import { merge, type PartialResult } from '../../../src/core/data/compute/partial.ts';
+import type { ReduceRequest } from '../../../src/core/data/compute/request.ts';
+import { openBroker, type Sent } from '../../support/read-broker.ts';
+
+const test = suite('rates');
+const MINUTE = 60_000;
+const START = Date.UTC(2026, 11, 10, 6);
+const END = START + 60 * MINUTE;
+const BY_HOST = { by: ['host'], top: { k: 10, lowest: false, rest: false } };
+
+/** A counter that begins at zero, and is scraped every 15 s between two minutes of the hour. */
+function counter(host: string, name: string, perSecond: number, from = 0, to = 60, offsetMs = 0): Sent[] {
+  const series = { metric: 'sent_total', labels: { name }, unit: '', kind: 'counter' } as const;
+  return Array.from({ length: 4 * (to - from) }, (_, n) => ({
+    host,
+    series,
+    time: START + from * MINUTE + offsetMs + n * 15_000,
+    value: perSecond * 15 * n,
+  }));
+}
+
+const requestOf = (change: Partial<ReduceRequest>): ReduceRequest => ({
+  fn: parseFunction('rate'),
+  metrics: ['sent_total'],
+  hosts: [],
+  labels: {},
+  by: [],
+  startMs: START,
+  endMs: END,
+  stepMs: null,
+  top: null,
+  ...change,
+});
+
+const sentOver = (request: ReduceRequest, partial: PartialResult): PartialResult =>
+  finish(decodePart(request, finish(encodePart({ partial, missing: [] })))).partial;
+
+const FLOORS = { memory: null, 'memory and files': START + 24.3 * MINUTE, files: END };
+
+/** Asks each host's own broker, with the samples in every place. @param expected the distinct values of each group, in order. */
+async function assertRates(sent: readonly Sent[], change: Partial<ReduceRequest>, expected: readonly string[]) {
+  const request = requestOf(change);
+  for (const isRow of [true, false])
+    for (const [place, floorMs] of Object.entries(FLOORS)) {
+      const partials: PartialResult[] = [];
+      for (const host of new Set(sent.map((one) => one.host))) {
+        const own = sent.filter((one) => one.host === host).map((one) => ({ ...one, isRow }));
+        const { reader, shards } = await openBroker(own, floorMs);
+        partials.push(sentOver(request, await reader.reduce(shards, request)));
+      }
+      const result = finish(merge(request, partials));
+      const found = result.groups.map(({ key, values }) => {
+        const rounded = [...values].filter(Number.isFinite).map((value) => Number(value.toPrecision(6)));
+        return [...key, ...new Set(rounded)].join(' ');
+      });
+      assert.deepEqual({ place, isRow, found }, { place, isRow, found: expected });
+      assert.equal(topKResponse(result, { missing: [], unconfirmed: [] }).estimateReason, undefined);
+    }
+}
+
+test('a host whose container is replaced every ten minutes does not overtake a busier one', async () => {
+  const containers = [0, 1, 2, 3, 4, 5].flatMap((n) => counter('app-1', `c${n}`, 50, 10 * n, 10 * n + 10));
+  const sent = [...containers, ...counter('db-1', 'c0', 100)];
+  await assertRates(sent, BY_HOST, ['db-1 100', 'app-1 50']);
+  for (const stepMs of [15_000, MINUTE, 7 * MINUTE, 30 * MINUTE])
+    await assertRates(sent, { by: ['host'], stepMs }, ['app-1 50', 'db-1 100']);
+});
+
+test('a top 1 finds the busiest host, though the series of another one add up to more', async () => {
+  const replaced = [0, 1, 2].flatMap((n) => counter('app-1', `c${n}`, 50, 20 * n, 20 * n + 20));
+  const sent = [...replaced, ...counter('db-1', 'c0', 100)].map((one) => ({ ...one, isRow: true }));
+  const { reader, shards } = await openBroker(sent, null);
+  const request = requestOf({ by: ['host'], top: { k: 1, lowest: false, rest: true } });
+  const { groups, rest } = finish(merge(request, [await reader.reduce(shards, request)]));
+  assert.deepEqual([groups[0]?.key, groups[0]?.values[0], rest?.values[0]], [['db-1'], 100, 50]);
+});
+
+test('hosts that serve one after another have the rate of one', async () => {
+  const sent = [0, 1, 2].flatMap((n) => counter(`web-${n}`, 'orders', 10, 20 * n, 20 * n + 20));
+  for (const stepMs of [null, MINUTE, 25 * MINUTE]) await assertRates(sent, { stepMs }, ['10']);
+});
+
+test('a series counts for the time in which it ran, and the time in which none reported does not count', async () => {
+  const jobs = [0, 50].flatMap((from) => ['a', 'b'].flatMap((n) => counter('batch', n + from, 5, from, from + 10)));
+  await assertRates(jobs, {}, ['10']);
+  const steady = counter('web-0', 'orders', 10);
+  const late = counter('web-1', 'orders', 10, 30);
+  await assertRates([...steady, ...late], { endMs: END - 15_000 }, [(10 + (10 * 1785) / 3585).toPrecision(6)]);
+});
+
+test('series that are scraped at different moments add up, also in short steps, and before the end of a range', async () => {
+  const sent = [0, 1, 2].flatMap((n) => counter(`web-${n}`, 'orders', 10, 0, 60, 1_000 + 6_000 * n));
+  for (const stepMs of [15_000, 30_000, MINUTE])
+    await assertRates(sent, { endMs: END - 1, stepMs }, ['30']);
+  await assertRates(sent, { startMs: START + 24.5 * MINUTE, endMs: START + 25.5 * MINUTE }, ['30']);
+  await assertRates(sent, { startMs: END - MINUTE, endMs: END + 10 * MINUTE }, ['30']);
+});
+
+test('a rate of several series from a broker of 0.6.0 is called an estimate', () => {
+  const request = requestOf(BY_HOST);
+  function reasonFor(series: number): string {
+    const cells = new Float64Array(CELL);
+    cells.set([240, 50 * series, 0, series]);
+    const partial = { groups: [{ key: ['app-1'], cells, sketches: [] }], groupsWithValue: 1, missingThroughMs: null };
+    const result = finish(merge(request, [sentOver(request, partial)]));
+    return topKResponse(result, { missing: [], unconfirmed: [] }).estimateReason ?? '';
+  }
+  assert.match(reasonFor(6), /0\.6\.0/);
+  assert.equal(reasonFor(1), '');
+});
+
+test.run();
