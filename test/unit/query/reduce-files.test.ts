@@ -6,19 +6,22 @@ import type { BrokerHistory } from '../../../src/actors/storage/history/broker-h
 import { createInlinePool } from '../../../src/actors/query/pool/reduce-pool.ts';
 import { createReader } from '../../../src/actors/query/reader/create-reader.ts';
 import type { ReadableShard } from '../../../src/actors/query/reader/reader.ts';
+import { createHotWindow } from '../../../src/actors/cluster/shard/window/hot-window.ts';
 import { createWindowBudget } from '../../../src/actors/cluster/shard/window/window-budget.ts';
 import { reduce as reduceJob } from '../../../src/core/data/compute/reduce.ts';
 import { parseFunction } from '../../../src/core/data/compute/functions.ts';
 import type { PartialResult } from '../../../src/core/data/compute/partial.ts';
 import { invalidArgument, unavailable } from '../../../src/core/base/errors.ts';
+import type { HostId } from '../../../src/core/base/ids.ts';
 import { emptyStore } from '../../support/rows.ts';
 
 const test = suite('reduce-files');
 
 const NOTHING: PartialResult = { groups: [], groupsWithValue: 0, missingThroughMs: null };
-const window = { hosts: new Map([['web-1', { number: 0, floor: 60_000 }]]), schemas: () => new Set() };
-const shard = { id: 0, hosts: new Map(), window, series: emptyStore() } as unknown as ReadableShard;
 const budget = createWindowBudget(() => 0);
+const window = createHotWindow(budget);
+window.begin('web-1' as HostId, 60_000, 60_000);
+const shard = { id: 0, hosts: new Map(), window, series: emptyStore() } as unknown as ReadableShard;
 
 /** A history that waits one turn of the event loop, as if it were reading the log, and then calls `reduce`. */
 const historyWith = (reduce: () => Promise<PartialResult>) =>
