@@ -87,5 +87,7 @@ function growth(request: ReduceRequest, samples: readonly Sample[], all: readonl
     return [{ times: run.map(({ time }) => time), grown }];
   });
   if (each.length === 0) return Number.NaN;
-  return request.fn.kind === 'rate' ? rateOf(each, { ...request, stepMs: request.stepMs ?? 0 }) : sum(each.map(({ grown }) => grown));
+  return request.fn.kind === 'rate'
+    ? rateOf(each, { ...request, stepMs: request.stepMs ?? 0 })
+    : sum(each.map(({ grown }) => grown));
 }

@@ -49,14 +49,18 @@ async function filesOf(entries: readonly HostEntry[]): Promise<Files> {
     read: (query) => history.read({ ...query, recent: [] }, AT_ONCE),
     samples: (query) => history.samples({ ...query, recent: [] }, AT_ONCE),
     series: (query) => history.series({ ...query, recent: [] }, AT_ONCE),
-    storedThroughMs: () => 0,
+    storedThroughMs: () => Number.POSITIVE_INFINITY,
     hasAll: () => true,
     hosts: async () => ({ hosts: [], missingThroughMs: null }),
   };
 }
 
 /** @param floorMs the samples up to this time have left memory; null if none have. */
-export async function openBroker(sent: readonly Sent[], floorMs: number | null, implementation = nativeReduce ?? reduce) {
+export async function openBroker(
+  sent: readonly Sent[],
+  floorMs: number | null,
+  implementation = nativeReduce ?? reduce,
+) {
   const budget = createWindowBudget(() => Number.POSITIVE_INFINITY, 65_536);
   const window = createHotWindow(budget);
   const series = emptyStore();
@@ -71,5 +75,5 @@ export async function openBroker(sent: readonly Sent[], floorMs: number | null, 
   const files = floorMs === null ? null : await filesOf(entries.map(({ entry }) => entry));
   const pool = createInlinePool(implementation);
   const shards = [{ id: 0, window, series, hosts } as unknown as Shard];
-  return { reader: createReader({ budget, pool, files }), shards, budget, pool };
+  return { reader: createReader({ budget, pool, files }), shards, pool, files };
 }

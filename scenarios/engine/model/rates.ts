@@ -30,7 +30,9 @@ export function rateOf(series: readonly Grown[], { startMs, endMs, stepMs }: Que
     const late = early + (isLast ? LATE_MS : 0);
     const life = { rate: grown / ((to - from) / 1000), early, late };
     const fillsStep = from - firstMs <= early && lastMs - to <= late;
-    return fillsStep ? { ...life, from: firstMs - 1, to: newestMs } : { ...life, from: Math.max(from, firstMs - 1), to };
+    return fillsStep
+      ? { ...life, from: firstMs - 1, to: newestMs }
+      : { ...life, from: Math.max(from, firstMs - 1), to };
   });
   const isCovered = (time: Millis) => lives.some(({ from, to }) => from < time && time < to);
   // The periods in which some series reported begin and end at these times.

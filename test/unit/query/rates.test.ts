@@ -98,8 +98,7 @@ test('a series counts for the time in which it ran, and the time in which none r
 
 test('series that are scraped at different moments add up, also in short steps, and before the end of a range', async () => {
   const sent = [0, 1, 2].flatMap((n) => counter(`web-${n}`, 'orders', 10, 0, 60, 1_000 + 6_000 * n));
-  for (const stepMs of [15_000, 30_000, MINUTE])
-    await assertRates(sent, { endMs: END - 1, stepMs }, ['30']);
+  for (const stepMs of [15_000, 30_000, MINUTE]) await assertRates(sent, { endMs: END - 1, stepMs }, ['30']);
   await assertRates(sent, { startMs: START + 24.5 * MINUTE, endMs: START + 25.5 * MINUTE }, ['30']);
   await assertRates(sent, { startMs: END - MINUTE, endMs: END + 10 * MINUTE }, ['30']);
 });

@@ -20,6 +20,7 @@ import { reduce } from '../../../src/core/data/compute/reduce.ts';
 import type { SeriesDefinition } from '../../../src/core/data/model/frame.ts';
 import type { SelectedSeries } from '../../../src/core/data/promql/evaluate.ts';
 import { labelsText, sortedByLabels } from '../../../src/core/data/promql/samples.ts';
+import type { Selection } from '../../../src/core/data/promql/select.ts';
 import { STALE } from '../../../src/core/data/series/sample-record.ts';
 import { createRandom, type Random } from '../../../src/streams/random.ts';
 import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
@@ -68,7 +69,14 @@ function drawHost(random: Random, n: number): Sent[] {
 }
 
 function drawQuery(random: Random): readonly [string, PromqlRange] {
-  const selector = pick(random, ['load', 'io', 'io{disk!="b"}', 'load{instance=~"h[2-5]"}', 'io{instance!="h1"}', 'io{instance!="h1"}']);
+  const selector = pick(random, [
+    'load',
+    'io',
+    'io{disk!="b"}',
+    'load{instance=~"h[2-5]"}',
+    'io{instance!="h1"}',
+    'io{instance!="h1"}',
+  ]);
   const shift = pick(random, ['', '', '', ' offset 47s', ` @ ${(END - MINUTE) / 1000}`]);
   const overTime = ['avg', 'sum', 'min', 'max', 'count', 'last', 'stddev'].map((name) => `${name}_over_time`);
   const fn = pick(random, ['', '', '', '', 'rate', 'rate', 'increase', 'irate', ...overTime]);
@@ -153,13 +161,35 @@ test('without the addon, and while the pool is busy, the answer is the same', as
   assert.equal(jobs, 2);
 });
 
+test('while the files cannot be read, a range has all that memory has, and says what is missing', async () => {
+  const { files, ...broker } = await openBroker(SENT, FLOOR);
+  assert.ok(files !== null);
+  files.samples = () => Promise.reject(new VedetteError('UNAVAILABLE', 'the files are being copied'));
+  const selection: Selection = {
+    matchers: [
+      { label: '__name__', op: '=', value: 'load' },
+      { label: 'instance', op: '=~', value: 'h[45]' },
+    ],
+    ...{ fn: 'max_over_time', parameters: [], rangeMs: 5 * MINUTE, offsetMs: 0, atMs: null },
+    steps: { startMs: START, stepMs: MINUTE, count: 24 },
+  };
+  const read = ({ reader, shards }: Broker) =>
+    createReadShards({ clock: createVirtualClock(), reader })(shards, selection);
+  const found = await read(broker);
+  assert.deepEqual(found, await read(plain(broker)));
+  assert.ok(found.missingThroughMs !== null && found.missingThroughMs <= FLOOR);
+});
+
 test('a top k that slides stays exact while rows arrive, are corrected and packed, and slabs are reused', async () => {
   const budget = createWindowBudget(() => 5 * 8_192, 8_192);
   const window = createHotWindow(budget);
   const shards = [{ id: 0, window, series: emptyStore(), hosts: new Map() }] as unknown as Broker['shards'];
   const readerWith = (implementation: Reduce) => createReader({ budget, pool: createInlinePool(implementation) });
   const readers = [readerWith(fastest), readerWith((job) => fastest({ ...job, summaryKey: 0 }))];
-  const schemas = [[define('load'), define('other')], [define('other'), define('load')]];
+  const schemas = [
+    [define('load'), define('other')],
+    [define('other'), define('load')],
+  ];
   const slabs = new Map<SharedArrayBuffer, Set<number | undefined>>();
   for (let second = 0; second < 1_500; second++) {
     for (const host of ['a', 'b', 'c']) {
@@ -181,7 +211,10 @@ test('a top k that slides stays exact while rows arrive, are corrected and packe
     for (const slab of memory.slabs) slabs.set(slab, (slabs.get(slab) ?? new Set()).add(new Float64Array(slab).at(-1)));
     memory.release();
   }
-  assert.ok([...slabs.values()].some(({ size }) => size > 1), 'a slab was reused');
+  assert.ok(
+    [...slabs.values()].some(({ size }) => size > 1),
+    'a slab was reused',
+  );
 });
 
 test.run();

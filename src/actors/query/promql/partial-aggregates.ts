@@ -61,11 +61,17 @@ export function createPartialAggregates(grouping: Grouping, steps: number): Part
       return groups.length > before;
     },
     series: () =>
-      mapped(groups, 50 + 5 * steps, ({ labels, accumulator, counts }) => ({
-        labels,
-        values: counts.map((count, step) => (count === 0 ? 0 : (accumulator?.result(step) ?? 0))),
-        has: new Uint8Array(steps).map((_, step) => Math.min(1, counts[step] ?? 0)),
-        ...((grouping.op === 'count' || grouping.op === 'avg') && { counts }),
-      })),
+      mapped(groups, 50 + 5 * steps, ({ labels, accumulator, counts }) => {
+        const values = new Float64Array(steps);
+        const has = new Uint8Array(steps);
+        for (let step = 0; step < steps; step++) {
+          if (counts[step] === 0) continue;
+          values[step] = accumulator?.result(step) ?? 0;
+          has[step] = 1;
+        }
+        return grouping.op === 'count' || grouping.op === 'avg'
+          ? { labels, values, has, counts }
+          : { labels, values, has };
+      }),
   };
 }

@@ -87,7 +87,9 @@ async function readInParts(request: HostSeriesRequest): Promise<ShardsResult | n
   const newer = await readSteps({ ...request, selection: { ...selection, steps: laterSteps, mayReuse: true } });
   // Otherwise the earlier samples might change some step.
   if (!newer.mayKeep) return null;
-  const older = await readSteps({ ...request, selection: { ...selection, steps: { ...steps, count } } });
+  const older = await readSteps({ ...request, selection: { ...selection, steps: { ...steps, count } } }, true);
+  // Memory has some of what the files lack.
+  if ((older.missingThroughMs ?? afterMs) > afterMs) return null;
   const kept = await runPaced(keyedSeries(older.series), pace);
   const added = await runPaced(keyedSeries(newer.series), pace);
   if (kept === null || added === null) return null;
@@ -97,7 +99,7 @@ async function readInParts(request: HostSeriesRequest): Promise<ShardsResult | n
   return { ...older, series: [...joined.values()], cost };
 }
 
-async function readSteps(request: HostSeriesRequest): Promise<ShardsResult> {
+async function readSteps(request: HostSeriesRequest, prefersFiles = false): Promise<ShardsResult> {
   const { shards, selection, selector, reader, pace, signal } = request;
   const results = createResults(selection, (host) => lastRowOf(reader, shards, host));
   function* addAll(batch: readonly (HostSeries | HostSamples | HostWindows)[]): Work<void> {
@@ -106,7 +108,7 @@ async function readSteps(request: HostSeriesRequest): Promise<ShardsResult> {
       else yield* results.add(series.host, series.labels, 'times' in series ? series : NOTHING);
   }
   const ofHosts = await addHostSeries(request, results);
-  const query = { selector, signal, mayBorrow: true, ...samplesFor(selection) };
+  const query = { selector, signal, mayBorrow: true, prefersFiles, ...samplesFor(selection) };
   const read: SeriesSet<HostSeries> & Partial<Pick<SampleSet, 'isEstimate'>> = results.listsOnly
     ? await reader.series(shards, { selector, signal, ...rangeOf(selection) }, pace)
     : await reader.windows(shards, { reduced: windowsOf(selection), ...query }, pace);

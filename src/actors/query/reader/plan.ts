@@ -112,7 +112,20 @@ function* planGroups(
     return joinedKey(seriesGroups.keys[group % sizes.seriesGroups], host);
   };
   return {
-    job: { fn, startMs, endMs, stepMs: stepMs ?? 0, steps, slabs, headers, hosts, top, ...series, ...sizes, ...optionsOf(request) },
+    job: {
+      fn,
+      startMs,
+      endMs,
+      stepMs: stepMs ?? 0,
+      steps,
+      slabs,
+      headers,
+      hosts,
+      top,
+      ...series,
+      ...sizes,
+      ...optionsOf(request),
+    },
     *nameGroups(reduced, isWanted) {
       const { groups, cells } = reduced;
       const places: number[] = [];

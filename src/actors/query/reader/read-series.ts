@@ -6,7 +6,7 @@ import { minuteOf } from '../../../core/data/history/detail.ts';
 import { hostMetrics } from '../../../core/data/model/host-metrics.ts';
 import { labelsOf } from '../../../core/data/prometheus/selector.ts';
 import { between, filtered, type TimesAndValues } from '../../../core/data/series/sorted-samples.ts';
-import type { StoreQuery } from '../../../core/data/series/store.ts';
+import type { SelectedInMemory, StoreQuery } from '../../../core/data/series/store.ts';
 import { type Pace, runPaced } from '../../../streams/run-work.ts';
 import { FileStore, leftForMemory, queryForFiles, type SelectedInFiles, type SeriesInFiles } from './file-store.ts';
 import { BATCH_SERIES, findHosts, type FoundHost, type FoundSeries, later, matchingHosts } from './find-series.ts';
@@ -32,7 +32,7 @@ export async function readSamples(
   if (files !== null && evictedMs !== null) admit(query);
   const reads: ShardRead[] = [];
   // The hosts are noted first, because the record of a target may be dropped during the query.
-  for (const shard of shards) reads.push(await runPaced(read.find(shard, files === null ? null : evictedMs), pace));
+  for (const shard of shards) reads.push(await runPaced(read.find(shard, files, evictedMs), pace));
   const batches = read.fromShards(files, reads);
   return { batches, missingThroughMs: () => read.missingThroughMs, isEstimate: () => read.isEstimate };
 }
@@ -76,12 +76,17 @@ class SampleRead {
     this.#pace = pace;
   }
 
-  /** @param evictedMs null if the files are not read. */
-  *find(shard: ReadableShard, evictedMs: Millis | null): Work<ShardRead> {
-    const { selector } = this.#query;
-    const filed = evictedMs === null ? null : yield* queryForFiles(shard, selector, this.#query, evictedMs);
+  *find(shard: ReadableShard, files: Files | null, evictedMs: Millis | null): Work<ShardRead> {
+    const { selector, endMs, prefersFiles } = this.#query;
+    const usesFiles = files !== null && evictedMs !== null;
+    const isFiled = usesFiles && prefersFiles === true && files.storedThroughMs(shard.id) >= endMs;
+    const filed = usesFiles ? yield* queryForFiles(shard, selector, this.#query, isFiled ? endMs : evictedMs) : null;
     const ids = new Set([...(yield* matchingHosts(shard, selector)), ...(filed?.hosts ?? [])]);
+    const unread: SelectedInMemory = { seriesOf: () => [], floorOf: () => endMs };
+    const onlyFiled = (isFiled ? (filed?.hosts ?? []) : []).filter((id) => shard.window.has(id));
+    for (const id of onlyFiled) ids.delete(id);
     const hosts = yield* findHosts(shard, [...ids], selector, this.#range);
+    for (const id of onlyFiled) hosts.push({ id, shard, rows: unread, records: unread });
     return { shard, hosts, filed: filed?.hosts.length === 0 ? null : filed };
   }
 

@@ -57,6 +57,11 @@ export interface SampleQuery extends SeriesQuery {
   readonly detail?: () => Detail;
   /** True if the caller is done with the values of a batch when it asks for the next one. That saves copying them. */
   readonly mayBorrow?: boolean;
+  /**
+   * Takes the rows of a range from the files alone if they reach that far, which is quicker than joining them with memory. If the files
+   * fail, all of the range is then missing. Set it only if `reducesAfter` has given a time.
+   */
+  readonly prefersFiles?: boolean;
 }
 
 export interface WindowQuery extends SampleQuery {
@@ -135,7 +140,11 @@ export interface Reader {
   /** @throws VedetteError INVALID_ARGUMENT if even an estimate needs too much; RESOURCE_EXHAUSTED like `reduce`. The batches may throw, too. */
   samples(shards: readonly ReadableShard[], query: SampleQuery, pace: Pace): Promise<SampleSet>;
   /** Like `samples`, but a series may come with its windows instead. The batches throw what `samples` would. */
-  windows(shards: readonly ReadableShard[], query: WindowQuery, pace: Pace): Promise<SampleSet<HostSamples | HostWindows>>;
+  windows(
+    shards: readonly ReadableShard[],
+    query: WindowQuery,
+    pace: Pace,
+  ): Promise<SampleSet<HostSamples | HostWindows>>;
   /** If a range begins in files: the time after which `windows` would be quicker than `samples`. Otherwise, or if it never would, null. */
   reducesAfter(shards: readonly ReadableShard[], query: SeriesQuery, pace: Pace): Promise<Millis | null>;
   /**

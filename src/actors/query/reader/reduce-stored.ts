@@ -33,7 +33,8 @@ export function* reduceStored(hosts: readonly FoundHost[], request: ReduceReques
       const parts = partsOf(series, request);
       const samples = measuredOf(parts);
       if (samples.times.length === 0) yield 200;
-      else yield* cells.addSamples({ host: host.id, hostLabels: labels, definition: parts.definition }, lasting(samples));
+      else
+        yield* cells.addSamples({ host: host.id, hostLabels: labels, definition: parts.definition }, lasting(samples));
     }
     missingThroughMs = later(missingThroughMs, missingAt(host, request));
   }

@@ -61,7 +61,11 @@ function* withOnlyRows(hostsOfShards: HostsOfShards, { selector }: SeriesQuery, 
 }
 
 /** See `Reader.reducesAfter`. */
-export function* reducesAfter(sources: Sources, shards: readonly ReadableShard[], query: SeriesQuery): Work<Millis | null> {
+export function* reducesAfter(
+  sources: Sources,
+  shards: readonly ReadableShard[],
+  query: SeriesQuery,
+): Work<Millis | null> {
   const { selector, startMs, endMs } = query;
   const evictedMs = evictedThrough(shards, selector.hosts, query);
   const hostsOfShards: HostsOfShards = evictedMs === null ? new Map() : yield* hostsWithRows(sources, shards, query);
@@ -69,10 +73,13 @@ export function* reducesAfter(sources: Sources, shards: readonly ReadableShard[]
   // Files do not say whether samples came as rows. For a host that also sends records, read-series.ts learns that from the later samples,
   // unless the metric is one of the agent's.
   const onlyRows = yield* withOnlyRows(hostsOfShards, query, { startMs, endMs });
-  for (const [{ window, series }, hosts] of hostsOfShards) {
-    let needsLater = hosts.some((host) => !onlyRows.has(host));
+  for (const [{ window, series, hosts: records }, hosts] of hostsOfShards) {
+    let needsLater = hosts.some((host) => !onlyRows.has(host) || records.get(host)?.isForwarded === true);
     if (hosts.some((host) => series.has(host)))
-      yield* window.places(selector, ({ definition }) => (needsLater ||= !Object.hasOwn(hostMetrics, definition.metric)));
+      yield* window.places(
+        selector,
+        ({ definition }) => (needsLater ||= !Object.hasOwn(hostMetrics, definition.metric)),
+      );
     if (needsLater) return null;
   }
   return evictedMs;
@@ -128,7 +135,12 @@ function* planWindows(
 
 type Batch = readonly (HostSamples | HostWindows)[];
 
-function* batchesOf({ figures }: Sources, { ids, definitions }: WindowPlan, length: number, reduced: Reduced): Iterable<Batch> {
+function* batchesOf(
+  { figures }: Sources,
+  { ids, definitions }: WindowPlan,
+  length: number,
+  reduced: Reduced,
+): Iterable<Batch> {
   const { series, numbers } = reduced;
   let batch: (HostSamples | HostWindows)[] = [];
   let next = 0;
@@ -192,7 +204,8 @@ export function readWindows(
     const done = new Set<string>();
     yield* fromPool(sources, shards, query, pace, done);
     const { selector } = query;
-    const rest = done.size === 0 ? selector : { ...selector, hosts: (host: string) => !done.has(host) && selector.hosts(host) };
+    const rest =
+      done.size === 0 ? selector : { ...selector, hosts: (host: string) => !done.has(host) && selector.hosts(host) };
     others = await readSamples(sources, shards, { ...query, selector: rest }, pace);
     yield* others.batches;
   }

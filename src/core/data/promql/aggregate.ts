@@ -32,6 +32,9 @@ export interface Grouping extends Pick<Aggregation, 'op' | 'without' | 'labels'>
 /** Aggregations that can be computed from their results for parts of a group, and the sizes of these parts. */
 const IN_PARTS: ReadonlySet<string> = new Set(['sum', 'min', 'max', 'group', 'count', 'avg']);
 
+/** Aggregations whose result for a single series is that series. */
+const KEEPS_ONE: ReadonlySet<string> = new Set(['sum', 'min', 'max']);
+
 /** The part of an aggregation that each broker can do for its own series, if there is one. @param k 0 if it is not known. */
 export function partOf({ op, without, labels }: Grouping, k: number): Grouping | undefined {
   if (IN_PARTS.has(op)) return { op, without, labels };
@@ -102,6 +105,9 @@ function* asTerms(op: 'count' | 'avg', { labels, members }: Group, steps: number
 }
 
 function* accumulate(op: string, { labels, members }: Group, steps: number, numbers: Float64Array): Work<StepSeries> {
+  // A broker has often aggregated the whole group already.
+  const only = members.length === 1 && KEEPS_ONE.has(op) ? members[0] : undefined;
+  if (only !== undefined) return { labels, values: only.values, has: only.has };
   const [has, values] = [new Uint8Array(steps), new Float64Array(steps)];
   const accumulator = ACCUMULATORS[op]?.(steps, numbers);
   yield* each(members, stepUnits, (member) => {
