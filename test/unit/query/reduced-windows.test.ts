@@ -1,3 +1,4 @@
+// level: full
 // PromQL's usual shapes give the same answer with the reducer of the pool as the plain evaluator gives with all samples. A top k gives the
 // same answer with the summaries of chunks as without them.
 import { strict as assert } from 'node:assert';
