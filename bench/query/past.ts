@@ -8,7 +8,8 @@ import type { Store } from './stores.ts';
 
 /** All hosts advance together, so that rows reach the files in their real order. */
 const STEP_MS = MINUTE_MS;
-const HOSTS_AT_ONCE = 8;
+/** Under load, a broker gathers batches before it stores them. So few hosts at a time would leave it idle. */
+const HOSTS_AT_ONCE = 64;
 /** Work that was put off may pile up for so many steps. */
 const SETTLE_EVERY = 5;
 
