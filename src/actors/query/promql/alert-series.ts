@@ -8,6 +8,7 @@ import { checkResultSize, labelKey, type Labels, labelUnits } from '../../../cor
 import { type Selection, selectSteps, spanOf } from '../../../core/data/promql/select.ts';
 import type { Warning } from '../../../core/data/promql/warnings.ts';
 import type { Work } from '../../../core/base/work.ts';
+import { listsMetrics } from './list-selections.ts';
 
 const NAME = 'ALERTS';
 /** The usual interval at which Prometheus evaluates rules, and so writes these samples. */
@@ -37,10 +38,12 @@ export function* selectAlerts(
   // The past ones come first, so that the periods of a series ascend.
   for (const alert of [...log.past, ...log.active.values()])
     for (const [alertstate, period] of periodsOf(alert)) {
+      yield 10;
+      if (period.untilMs <= Math.max(fromMs, period.fromMs) || period.fromMs > toMs) continue;
       const labels = { ...alertLabels(alert), __name__: NAME, alertstate };
       yield labelUnits({ labels });
-      if (period.untilMs <= Math.max(fromMs, period.fromMs) || period.fromMs > toMs) continue;
       if (!(yield* resolved(matches(labels)))) continue;
+      if (listsMetrics(selection)) return [{ labels, ...NO_STEPS }];
       const key = labelKey(labels);
       if (found.get(key)?.periods.push(period) === undefined) found.set(key, { labels, periods: [period] });
     }

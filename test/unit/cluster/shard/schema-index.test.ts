@@ -68,10 +68,11 @@ test('a query tests only the definitions of its metric, and a list of metrics on
   let tests = 0;
   const counting = (wanted: SeriesPredicate) => ({ ...wanted, hasSeries: () => ++tests > 0 });
   finish(window.select({ hosts: HOSTS, wanted: counting(predicateOf(['cpu', 'absent'])), ...ALWAYS }));
-  assert.is(tests, 1);
+  // Once to see that there is any, and once to find it.
+  assert.is(tests, 2);
   const metrics = new Texts({ by: 'metric' });
   finish(window.list({ hosts: HOSTS, wanted: counting(predicateOf(['*'])), ...ALWAYS }, metrics));
-  assert.equal([[...metrics.found], tests], [['cpu', 'program'], 3]);
+  assert.equal([[...metrics.found], tests], [['cpu', 'program'], 4]);
 });
 
 test('a list has only the names of the asked time', () => {
@@ -80,6 +81,23 @@ test('a list has only the names of the asked time', () => {
   const names = new Texts('name');
   finish(window.list({ hosts: HOSTS, wanted: predicateOf([]), startMs: 2, endMs: 2 }, names));
   assert.equal([...names.found], ['2']);
+});
+
+test('a range has its rows, also if they came late or went into an earlier chunk', () => {
+  const row = fc.record({ programs: fc.subarray(['1', '2', '3', '4']), lateMs: fc.constantFrom(0, 0, 0, 7, 60) });
+  fc.assert(
+    fc.property(fc.array(row, { maxLength: 150, size: 'max' }), fc.nat(150), (rows, startMs) => {
+      const window = createHotWindow(createWindowBudget(() => 1e9));
+      const times = rows.map(({ lateMs }, at) => at - lateMs);
+      rows.forEach(({ programs }, at) => addRow(window, 'a', programs, times[at] ?? 0));
+      const { timestamps } = window.read('a' as HostId, startMs, ALWAYS.endMs, () => true, 1e6);
+      assert.equal(
+        [...timestamps],
+        [...new Set(times)].filter((time) => time >= startMs).sort((a, b) => a - b),
+      );
+    }),
+    { numRuns: 100 },
+  );
 });
 
 test('the index gives all its memory back', () => {

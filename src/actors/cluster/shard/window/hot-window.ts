@@ -29,6 +29,10 @@ class HostWindow implements ChunkOwner {
   newest: Millis = Number.NEGATIVE_INFINITY;
   /** Rows up to this time were evicted, or left out of the snapshot that the window was restored from. */
   floor: Millis | null = null;
+  /** Unlike `newest`, it never goes back. */
+  highest: Millis = Number.NEGATIVE_INFINITY;
+  /** For each chunk, what `highest` was when it was started. */
+  private readonly highestBefore: Millis[] = [];
   private readonly contents: Contents;
 
   constructor(number: number, contents: Contents) {
@@ -40,6 +44,19 @@ class HostWindow implements ChunkOwner {
     return this.contents.index;
   }
 
+  push(chunk: Chunk): void {
+    this.chunks.push(chunk);
+    this.highestBefore.push(this.highest);
+  }
+
+  /** An hour has 200 chunks, and most queries need a few. Those that were closed before the host had a row of the range are not looked at. */
+  chunksIn(range: TimeRange): Chunk[] {
+    const { chunks, highestBefore } = this;
+    let last = chunks.length - 1;
+    while (last > 0 && (highestBefore[last] as number) >= range.startMs) last--;
+    return chunks.slice(Math.max(0, last + 1 - OPEN_CHUNKS)).filter((chunk) => chunk.overlaps(range));
+  }
+
   resized(bytes: number): void {
     this.contents.bytes += bytes;
   }
@@ -47,6 +64,7 @@ class HostWindow implements ChunkOwner {
   oldestEvicted(): void {
     const oldest = this.chunks.shift();
     if (oldest === undefined) return;
+    this.highestBefore.shift();
     this.contents.bytes -= oldest.bytes;
     this.floor = Math.max(this.floor ?? Number.NEGATIVE_INFINITY, oldest.lastTime());
   }
@@ -110,7 +128,7 @@ export function createHotWindow(budget: WindowBudget): WritableWindow {
 
   function begin(window: HostWindow, schema: Schema, time: Millis): Chunk {
     const chunk = budget.begin(window, schema, time);
-    window.chunks.push(chunk);
+    window.push(chunk);
     contents.bytes += chunk.bytes;
     return chunk;
   }
@@ -130,6 +148,7 @@ export function createHotWindow(budget: WindowBudget): WritableWindow {
         const room = chunk === window.chunks.at(-1) ? chunk.room : 1;
         const end = Math.min(timestamps.length, row + room);
         chunk.append(timestamps, values, row, end);
+        window.highest = Math.max(window.highest, chunk.lastTime());
         row = end;
       }
       window.newest = Math.max(window.newest, timestamps.at(-1) ?? Number.NEGATIVE_INFINITY);
@@ -137,7 +156,7 @@ export function createHotWindow(budget: WindowBudget): WritableWindow {
     valuesAt(host, time) {
       const window = contents.hosts.get(host);
       if (window === undefined || time > window.newest) return null;
-      const found = window.chunks.flatMap((chunk) => {
+      const found = window.chunksIn({ startMs: time, endMs: time }).flatMap((chunk) => {
         const row = rowAt(chunk, time);
         return row < 0 ? [] : [{ chunk, row }];
       });
@@ -207,10 +226,7 @@ export function createHotWindow(budget: WindowBudget): WritableWindow {
 }
 
 function forQueries(current: () => Contents): Omit<HotWindow, 'bytes'> {
-  const chunksIn = (host: HostId, range: TimeRange) =>
-    current()
-      .hosts.get(host)
-      ?.chunks.filter((chunk) => chunk.overlaps(range)) ?? [];
+  const chunksIn = (host: HostId, range: TimeRange) => current().hosts.get(host)?.chunksIn(range) ?? [];
   return {
     select: (query) => selectSeries(current, query),
     list: (query, texts) => listSeries(current(), query, texts),
@@ -294,8 +310,7 @@ function readRows(
 ): WindowRead {
   const times = new Set<Millis>();
   const touched: { readonly chunk: Chunk; readonly from: number; readonly to: number }[] = [];
-  for (const chunk of window.chunks) {
-    if (chunk.lastTime() < startMs || chunk.time(0) > endMs) continue;
+  for (const chunk of window.chunksIn({ startMs, endMs })) {
     const from = lowerBound(chunk, startMs);
     let to = from;
     for (; to < chunk.rows && chunk.time(to) <= endMs; to++) times.add(chunk.time(to));

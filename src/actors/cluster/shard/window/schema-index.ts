@@ -97,6 +97,18 @@ export class SchemaIndex {
     });
   }
 
+  /** It stops at the first wanted definition. */
+  *hasAny(wanted: SeriesPredicate): Work<boolean> {
+    let isFound = false;
+    const untilFound: SeriesPredicate = {
+      ...wanted,
+      hasMetric: (metric) => !isFound && wanted.hasMetric(metric),
+      hasSeries: (definition, inPromql) => !isFound && wanted.hasSeries(definition, inPromql),
+    };
+    yield* this.visit(untilFound, () => (isFound = true));
+    return isFound;
+  }
+
   #placesOf(definition: SeriesDefinition): Places {
     const indexed = this.definitions.find(definition) ?? this.definitions.add(definition);
     for (const found of indexed.series)

@@ -1,7 +1,7 @@
 // The window as a store (core/data/series/store.ts). Its index says which columns are wanted, and the chunks of a host have their values.
 import { cached } from '../../../../core/base/cached.ts';
 import type { HostId, Millis } from '../../../../core/base/ids.ts';
-import { each, type Work } from '../../../../core/base/work.ts';
+import type { Work } from '../../../../core/base/work.ts';
 import type { Schema, SeriesDefinition } from '../../../../core/data/model/frame.ts';
 import type { Indexed } from '../../../../core/data/series/series-index.ts';
 import { NO_SAMPLES, type TimesAndValues } from '../../../../core/data/series/sorted-samples.ts';
@@ -11,8 +11,8 @@ import type { Chunk } from './chunk.ts';
 import { columnAt, type Places, type SchemaIndex, schemaNumberOf } from './schema-index.ts';
 
 interface HostChunks {
-  /** In the order in which they were started. */
-  readonly chunks: readonly Chunk[];
+  /** The chunks that overlap a range, in the order in which they were started. */
+  chunksIn(range: TimeRange): readonly Chunk[];
   readonly newest: Millis;
   readonly floor: Millis | null;
 }
@@ -60,14 +60,11 @@ class UsedSchemas {
 
 function* findUsed({ hosts, index }: WindowContents, query: StoreQuery): Work<UsedSchemas> {
   const used = new UsedSchemas(index);
-  const chunksOf = (host: HostId) => hosts.get(host)?.chunks ?? [];
-  yield* each(
-    query.hosts,
-    (host) => 20 + 5 * chunksOf(host).length,
-    (host) => {
-      for (const chunk of chunksOf(host)) if (chunk.overlaps(query)) used.add(host, chunk);
-    },
-  );
+  for (const host of query.hosts) {
+    const chunks = hosts.get(host)?.chunksIn(query) ?? [];
+    for (const chunk of chunks) used.add(host, chunk);
+    yield 50 + 10 * chunks.length;
+  }
   return used;
 }
 
@@ -75,7 +72,9 @@ function* findUsed({ hosts, index }: WindowContents, query: StoreQuery): Work<Us
 export function* selectSeries(current: () => WindowContents, query: StoreQuery): Work<SelectedInMemory> {
   const contents = current();
   const known = new Set(query.hosts.filter((host) => contents.hosts.has(host)));
-  const used = yield* findUsed(contents, query);
+  const used = (yield* contents.index.hasAny(query.wanted))
+    ? yield* findUsed(contents, query)
+    : new UsedSchemas(contents.index);
   if (!used.isEmpty)
     yield* contents.index.visit(query.wanted, ({ places }, indexed) => {
       for (const place of places) used.at(place)?.wanted.push({ column: columnAt(place), indexed });
@@ -101,8 +100,9 @@ export function* selectSeries(current: () => WindowContents, query: StoreQuery):
   };
 }
 
-export function listSeries(contents: WindowContents, query: StoreQuery, texts: Texts): Work<void> {
-  const hasRows = (host: HostId) => contents.hosts.get(host)?.chunks.some((chunk) => chunk.overlaps(query)) === true;
+export function* listSeries(contents: WindowContents, query: StoreQuery, texts: Texts): Work<void> {
+  if (texts.listed === 'instance' && !(yield* contents.index.hasAny(query.wanted))) return;
+  const hasRows = (host: HostId) => (contents.hosts.get(host)?.chunksIn(query).length ?? 0) > 0;
   const unlisted = new Set(query.hosts.filter((host) => texts.lacksHost(host) && hasRows(host)));
   // Most shards add nothing to the list, so their chunks are not looked at.
   let used: UsedSchemas | undefined;
@@ -112,7 +112,7 @@ export function listSeries(contents: WindowContents, query: StoreQuery, texts: T
     if (schemas.isEmpty || series.some(({ places }) => places.some(isEnough))) return;
     yield series.reduce((sum, { places }) => sum + 2 * places.length, 0);
   }
-  return listIndexed({ index: contents.index.definitions, unlisted, someHost }, query.wanted, texts);
+  yield* listIndexed({ index: contents.index.definitions, unlisted, someHost }, query.wanted, texts);
 }
 
 class RowSeries implements MemorySeries {
@@ -131,7 +131,9 @@ class RowSeries implements MemorySeries {
   }
 
   read(range: TimeRange): TimesAndValues {
-    const chunks = this.#rows()?.chunks.filter((chunk) => chunk.overlaps(range) && this.columns.has(chunk.schema.hash));
+    const chunks = this.#rows()
+      ?.chunksIn(range)
+      .filter((chunk) => this.columns.has(chunk.schema.hash));
     if (chunks === undefined || chunks.length === 0) return NO_SAMPLES;
     const rowCount = chunks.reduce((sum, { rows }) => sum + rows, 0);
     const both = new Float64Array(2 * rowCount);
