@@ -228,7 +228,7 @@ test('a page of an allowed origin reads with a token, and other pages learn what
     return page.evaluate((all) => {
       const { connect } = (globalThis as unknown as { vedette: typeof BrowserClient }).vedette;
       const outcomes = all.map(async ([address, secret]) => {
-        const client = connect(address, { token: async () => secret, transport: 'websocket' });
+        const client = connect(address, { token: secret, transport: 'websocket' });
         await client.promql('1');
         await new Promise((next, error) => client.watchAlerts().subscribe({ next, error }));
         return 'works';
@@ -239,7 +239,8 @@ test('a page of an allowed origin reads with a token, and other pages learn what
     }, tries);
   }
   const url = urlOf('documented');
-  const [allowed, other] = [`http://localhost:${base + 9}`, `http://127.0.0.1:${base + 9}`];
+  const allowed = `http://localhost:${base + 9}`;
+  const other = `http://127.0.0.1:${base + 9}`;
   const [right, missing, wrong, proxy, down] = await outcomesAt(
     allowed,
     [url, token],

@@ -36,7 +36,8 @@ async function watch(...answers: object[]) {
 }
 
 test('each transition comes once, also two equal ones of one millisecond', async () => {
-  const [on, off] = [step(1, 'on'), step(1, 'off')];
+  const on = step(1, 'on');
+  const off = step(1, 'off');
   const { seen } = await watch(list(on), list(on, off, on), list(on, off, on, step(2, 'off')));
   assert.deepEqual(seen, ['lamp on', 'lamp off', 'lamp on', 'lamp off']);
 });

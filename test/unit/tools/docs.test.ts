@@ -33,7 +33,7 @@ const files = FOLDERS.flatMap((folder) =>
 const ROOT_PAGES = ['README.md', 'README.zh.md', 'CHANGELOG.md', 'CONTRIBUTING.md'];
 const pages = [...ROOT_PAGES, ...files.filter((path) => /^docs.*\.md$/.test(path))];
 /** Placeholder names, which need not exist. */
-const EXAMPLES = ['thing.ts', 'create-thing.ts', 'NAME.ts', 'top.mjs', 'vedette.v1.proto'];
+const EXAMPLES = ['thing.ts', 'create-thing.ts', 'NAME.ts', 'top.mjs', 'shop.mjs', 'vedette.v1.proto'];
 
 /** The anchors of a page's headings, as GitHub makes them. */
 const anchorsOf = (page: string): string[] =>
