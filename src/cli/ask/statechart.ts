@@ -4,9 +4,9 @@ import { describeChart } from '../../actors/base/inspector/describe-chart.ts';
 import { mermaidOf } from '../../actors/base/inspector/mermaid.ts';
 import { invalidArgument } from '../../core/base/errors.ts';
 import { didYouMean } from '../../core/base/text/did-you-mean.ts';
-import { ALL_CHARTS } from '../../machines/all.ts';
+import { ALL_CHARTS } from '../../actors/base/inspector/all-charts.ts';
 import { runnableConfig, writtenConfig } from '../../streams/charts/chart-config.ts';
-import { type Command, JSON_FLAG, type Values } from '../common/flags.ts';
+import { type Command, type Values } from '../common/flags.ts';
 import { print } from '../common/print/output.ts';
 import { jsonLine } from '../common/print/printable.ts';
 import { SUMMARIES } from '../summaries.ts';
@@ -27,11 +27,12 @@ export const statechartCommand: Command = {
   words: '[KIND]',
   flags: {
     format: {
-      value: 'xstate|stately|mermaid',
+      value: 'NAME',
+      choices: [...FORMATS.keys()],
       default: 'xstate',
-      help: "JSON for xstate's createMachine, code to import into Stately's editor, or a diagram for Mermaid",
+      help: "xstate (JSON for createMachine), stately (code for Stately's editor) or mermaid",
     },
-    json: JSON_FLAG,
+    json: { help: 'print the list as JSON' },
   },
   async run(values) {
     print(values.words.length === 0 ? listOf(values) : chartOf(values));

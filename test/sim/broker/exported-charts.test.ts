@@ -11,7 +11,7 @@ import { packageRoot } from '../../../src/actors/base/stores/package-root.ts';
 import { statechartCommand } from '../../../src/cli/ask/statechart.ts';
 import { parseFlags } from '../../../src/cli/common/flags.ts';
 import { vedette } from '../../../src/core/data/proto/proto.ts';
-import { ALL_CHARTS } from '../../../src/machines/all.ts';
+import { ALL_CHARTS } from '../../../src/actors/base/inspector/all-charts.ts';
 import { createInspector, type Inspector } from '../../../src/streams/charts/inspector.ts';
 import { statePaths, type Transition } from '../../../src/streams/charts/transition.ts';
 import { findCharts } from '../../mutation/charts.ts';
