@@ -75,8 +75,11 @@ inline bool AreInOrder(std::span<const Piece> pieces) {
   return true;
 }
 
-/** Lets the processor load the next pieces while it reads this one. The place of a packed column is in a table, which must come first. */
-inline void Prefetch(std::span<const Piece> pieces, ptrdiff_t at, double start, double end) {
+/**
+ * Lets the processor load the next pieces while it reads this one. The place of a packed column is in a table, which must come first.
+ * GCC sees no effect in this function, and drops a call that it has not inlined.
+ */
+__attribute__((always_inline)) inline void Prefetch(std::span<const Piece> pieces, ptrdiff_t at, double start, double end) {
   const auto wanted = [&](ptrdiff_t n) { return n >= 0 && n < std::ssize(pieces) && pieces[n].Overlaps(start, end) ? &pieces[n] : nullptr; };
   if (const Piece* piece = wanted(at + 16); piece != nullptr && piece->chunk->packed) __builtin_prefetch(piece->Begin() + 4 * (1 + piece->column));
   if (const Piece* piece = wanted(at + 8)) {

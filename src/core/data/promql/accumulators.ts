@@ -50,7 +50,8 @@ class Mean implements Accumulator {
     const { total, counts, running } = this;
     const count = (counts[step] ?? 0) + 1;
     counts[step] = count;
-    const [sum, error] = [total.sums[step] ?? 0, total.errors[step] ?? 0];
+    const sum = total.sums[step] ?? 0;
+    const error = total.errors[step] ?? 0;
     if (running[step] === 0) {
       total.add(step, value);
       if (count === 1 || Math.abs(total.sums[step] ?? 0) !== Number.POSITIVE_INFINITY) return;

@@ -166,7 +166,7 @@ function computeSteps(
     const last = to - 1;
     let value: number | undefined;
     if (compute !== undefined) value = compute(window, firsts?.[step] ?? first, seconds?.[step] ?? second);
-    else if (ends === undefined || !hasEnded(ends, times[last] ?? 0, endMs))
+    else if (ends === undefined || ends.length === 0 || !hasEnded(ends, times[last] ?? 0, endMs))
       value = fn === 'timestamp' ? (times[last] ?? 0) / 1000 : values[last];
     if (value === undefined) continue;
     result.values[step] = value;

@@ -30,10 +30,14 @@ export function endsOf(times: Float64Array, seenMs: Millis): Float64Array {
   return Float64Array.from(ends);
 }
 
+/** So many rows of an agent take less than `AFTER_MS` together, so that none of them needs a look. */
+const SKIPPED = 14;
+
 /** The first sample from `from` on that is the last one, or after which the series may have ended. Nearly all samples end in this loop. */
 function nextPause(times: Float64Array, from: number): number {
   let at = from;
   for (const last = times.length - 1; at < last; at++) {
+    while (at + SKIPPED < last && (times[at + SKIPPED] as number) - (times[at] as number) <= AFTER_MS) at += SKIPPED;
     const time = times[at] as number;
     if ((times[at + 1] as number) - time > AFTER_SAMPLES * (time - (times[at - 1] as number))) break;
   }

@@ -144,10 +144,10 @@ class Reduction {
   }
 
   plan(series: SeriesChunks, { samplesFromMs, hasAllRollups }: ShardBlocks): Planned {
-    const { fn, startMs, endMs, stepMs } = this.#query.request;
+    const { fn, startMs, stepMs } = this.#query.request;
     const beforeMs = endOf(this.#query);
     const { chunks } = series;
-    const isLong = startMs < samplesFromMs || endMs + 1 - startMs >= limits.history.minutesFromMs;
+    const isLong = startMs < samplesFromMs || beforeMs - startMs >= limits.history.minutesFromMs;
     const usesMinutes = fn.kind !== 'quantile' && (stepMs === null ? isLong : stepMs % MINUTE_MS === 0);
     if (!usesMinutes || !chunks.some(isRollups)) {
       const expiredMs = expiredThrough(chunks, startMs, samplesFromMs);
