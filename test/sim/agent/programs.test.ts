@@ -11,7 +11,8 @@ import { programRoutes } from '../../../src/actors/query/queries/program-routes.
 import { programLines } from '../../../src/cli/ask/top-programs.ts';
 import { changeSentence } from '../../../src/core/features/explain/sentences.ts';
 import { OTHER, PROGRAM_CPU, PROGRAM_MEMORY, programLabels, UNIT_NAME } from '../../../src/core/data/model/program.ts';
-import { allReady, answerOf, readRows, startAgent, started, stopSettled } from '../../support/scenes.ts';
+import { hostRows } from '../../support/rows.ts';
+import { allReady, answerOf, commit, readRows, startAgent, started, stopSettled } from '../../support/scenes.ts';
 
 const test = suite('programs in a cluster');
 
@@ -32,8 +33,14 @@ function busyHost(): Collector {
   };
 }
 
-async function rank(cluster: World, query: Record<string, string>) {
-  const client = cluster.client(cluster.addresses[0] ?? '');
+/** @param read gets the hosts whose programs are read one by one. */
+async function rank(cluster: World, query: Record<string, string>, read: string[] = []) {
+  const plain = cluster.client(cluster.addresses[0] ?? '');
+  const aggregate: typeof plain.aggregate = (request, ...more) => {
+    if (request.function === 'sum') read.push(...(request.hostIds ?? []));
+    return plain.aggregate(request, ...more);
+  };
+  const client = { ...plain, aggregate };
   const [route] = programRoutes({ call: (ask) => ask(client, 5_000) }, cluster.clock);
   const answer = Promise.resolve(route?.handle({ params: {}, query: new URLSearchParams(query) } as never));
   return ((await answerOf(cluster, 'the ranking', answer)) as Json<'Programs'>).programs;
@@ -77,6 +84,31 @@ test('hundreds of lists during an outage cost no row; a program that has left en
   assert.equal(await rank(cluster, { k: '2' }), [java, { ...java, hostId: 'h1' }]);
   assert.equal(await rank(cluster, { k: '1', total: 'true', by: 'memory' }), [{ ...java, hosts: 2, value: 2e9 }]);
   assert.is((await rank(cluster, { hosts: 'h0' }))[1]?.value, 8 / rows);
+});
+
+test('the first programs are those of the whole ranking, but quiet hosts are not read', async () => {
+  const cluster = await started(1, 1, 1);
+  const times = [3, 2, 1, 0].map((ago) => cluster.clock.now() - 1_000 * ago);
+  const series = ['job', OTHER].map(
+    (name) => ({ metric: PROGRAM_CPU, labels: programLabels(name, {}), unit: '', kind: 'gauge' }) as const,
+  );
+  const host = (name: string, job: number[], other = [0, 0, 0, 0]) => hostRows(name, series, times, [...job, ...other]);
+  const some = (name: string, length: number, job: number[]) =>
+    Array.from({ length }, (_, n) => host(`${name}-${n}`, job));
+  const none = Number.NaN;
+  await commit(
+    cluster,
+    ...some('spiky', 20, [8, none, none, none]),
+    ...some('steady', 2, [3, 3, 3, 3]),
+    ...some('tied', 20, [2, 2, 2, 2]),
+    ...some('quiet', 100, [1, 1, 1, 1]),
+    host('without-rest', [1, 1, 1, 1], [0, none, none, none]),
+  );
+  const all = await rank(cluster, { k: '1000' });
+  const read: string[] = [];
+  assert.equal(await rank(cluster, { k: '25' }, read), all.slice(0, 25));
+  assert.equal([all.length, all[0]?.hostId, all.at(-1)?.value], [143, 'steady-0', 1]);
+  assert.ok(read.length < 100, `${read.length} hosts were read`);
 });
 
 const inPod = (name: string, namespace: string, workload: string) =>

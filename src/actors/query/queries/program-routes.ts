@@ -17,6 +17,9 @@ import { nameWarnings } from './name-warnings.ts';
 
 /** An aggregate has a limit on hosts × series, and hosts have different programs. */
 const HOSTS_AT_ONCE = 200;
+const FIRST_HOSTS = 16;
+/** A mean of equal samples may be this much above them. */
+const ROUNDING = 1e-6;
 
 function* programsIn(series: vedette.v1.AggregateResponse['series']): Work<RankedProgram[]> {
   const sums = yield* mapped(series, 20, ({ group, values, counts }) => ({
@@ -26,6 +29,38 @@ function* programsIn(series: vedette.v1.AggregateResponse['series']): Work<Ranke
     samples: counts?.[0] ?? 0,
   }));
   return yield* meansOf(sums);
+}
+
+const hostOf = ({ group }: vedette.v1.IAggregateSeries): string => group?.['host'] ?? '';
+
+interface Programs {
+  /** All programs of these hosts. */
+  of(hostIds: string[]): Promise<RankedProgram[]>;
+  /** The highest sample of each of these hosts, as far as it is known for certain. */
+  peaks(hostIds: string[]): Promise<vedette.v1.IAggregateSeries[]>;
+  run<Result>(work: Work<Result>): Promise<Result>;
+}
+
+async function inBatches<Item>(hostIds: string[], read: (some: string[]) => Promise<Item[]>): Promise<Item[]> {
+  let items: Item[] = [];
+  for (let at = 0; at < hostIds.length; at += HOSTS_AT_ONCE)
+    items = items.concat(await read(hostIds.slice(at, at + HOSTS_AT_ONCE)));
+  return items;
+}
+
+/** No mean is above the highest sample of its host. So hosts are read in that order, until none is left that could have one of the first k. */
+async function firstPrograms(programs: Programs, hostIds: string[], k: number): Promise<RankedProgram[]> {
+  const found = hostIds.length > FIRST_HOSTS ? await inBatches(hostIds, programs.peaks) : [];
+  const peaks = new Map(found.map((series) => [hostOf(series), series.values?.[0]]));
+  const peakOf = (host: string): number => peaks.get(host) ?? Number.POSITIVE_INFINITY;
+  let left = hostIds.toSorted((a, b) => peakOf(b) - peakOf(a));
+  let first: RankedProgram[] = [];
+  for (let count = FIRST_HOSTS; left.length > 0; count = Math.min(HOSTS_AT_ONCE, 4 * count)) {
+    first = await programs.run(highest(first.concat(await programs.of(left.slice(0, count))), k));
+    const least = (first[k - 1]?.value ?? 0) * (1 - ROUNDING);
+    left = left.slice(count).filter((host) => !(peakOf(host) < least));
+  }
+  return first;
 }
 
 export const programRoutes = (pool: QueryPool, clock: Clock): Route[] => [
@@ -54,18 +89,24 @@ export const programRoutes = (pool: QueryPool, clock: Clock): Route[] => [
       function: 'count',
       groupBy: ['host'],
     });
-    const hostIds = reporting.map(({ group }) => group?.['host'] ?? '');
-    let programs: RankedProgram[] = [];
-    for (let at = 0; at < hostIds.length; at += HOSTS_AT_ONCE) {
-      const some = hostIds.slice(at, at + HOSTS_AT_ONCE);
-      const series = await ask({ metric, hostIds: some, function: 'sum', groupBy: ['host', 'series'] });
-      programs = programs.concat(await runWork(programsIn(series), clock, signal));
-      if (addUp === null) programs = await runWork(highest(programs, k), clock, signal);
-    }
-    if (addUp !== null) programs = await runWork(addUp(programs), clock, signal);
+    const hostIds = reporting.map(hostOf);
+    const programs: Programs = {
+      of: async (some) =>
+        programs.run(programsIn(await ask({ metric, hostIds: some, function: 'sum', groupBy: ['host', 'series'] }))),
+      async peaks(some) {
+        const request = { ...range, metric, hostIds: some, function: 'max', groupBy: ['host'] };
+        const { complete, estimateReason, series } = await askAggregate(pool, now, request, signal);
+        return complete && estimateReason === '' ? series : [];
+      },
+      run: (work) => runWork(work, clock, signal),
+    };
+    // Any host may add to a total.
+    const ranked = await (addUp === null
+      ? firstPrograms(programs, hostIds, k)
+      : programs.run(addUp(await inBatches(hostIds, programs.of))));
     const warnings = hostIds.length > 0 ? [] : await nameWarnings(pool, clock, { metrics: [], hosts, by: [] }, signal);
     return {
-      programs: await runWork(highest(programs, k), clock, signal),
+      programs: await programs.run(highest(ranked, k)),
       hostsConsidered: hostIds.length,
       ...completeJson(state),
       ...estimateJson(state),

@@ -2,6 +2,8 @@
 //
 // A program has samples only while it is in its host's list. So its mean is the sum of its samples divided by the rows of its host, which
 // are as many as the samples of `other`. The mean of its own samples would rank a short job above a steady service.
+//
+// Invariant: no mean is above the program's highest sample, even if `other` lacks samples. So most hosts need not be read for the first k.
 import { cached } from '../../base/cached.ts';
 import { each, mapped, sorted, type Work } from '../../base/work.ts';
 import {
@@ -39,10 +41,10 @@ export function* meansOf(sums: readonly ProgramSum[]): Work<RankedProgram[]> {
   const rows = new Map<string, number>();
   const programs: RankedProgram[] = [];
   yield* each(sums, 20, ({ hostId, labels, samples }) => isOther(labels) && rows.set(hostId, samples));
-  yield* each(sums, 100, ({ hostId, labels, sum }) => {
+  yield* each(sums, 100, ({ hostId, labels, sum, samples }) => {
     const { [PROGRAM_NAME]: name, [UNIT_NAME]: unit = '', [CONTAINER_NAME]: container = '' } = labels;
     const { [NAMESPACE_NAME]: namespace = '', [WORKLOAD_NAME]: workload } = labels;
-    const value = sum / (rows.get(hostId) ?? 0);
+    const value = sum / Math.max(rows.get(hostId) ?? Number.NaN, samples);
     const isRanked = name !== undefined && !isOther(labels) && Number.isFinite(value) && value > 0;
     if (isRanked)
       programs.push({ name, unit, container, ...(workload && { namespace, workload }), hostId, hosts: 1, value });
