@@ -22,22 +22,27 @@ const PIECE = 2 ** PIECE_BITS;
 /** The most bytes that a column of this many numbers takes. */
 export const columnBytesMax = (count: number): number => 18 + 8 * count;
 
-const integerOf = (value: number, power: number): number => Math.floor(value * power + 0.5);
+/** The integers of the column that is being written. */
+let integers = new Float64Array(256);
 
-/** The fewest decimals that hold all numbers exactly; null if there are none. */
-function decimalsOf(numbers: Float64Array, from: number, to: number): number | null {
-  let decimals = 0;
-  for (let at = from; at < to; at++) {
-    const value = numbers[at] ?? 0;
-    const power = POWERS[decimals] ?? Number.NaN;
-    const integer = integerOf(value, power);
-    if (!(Math.abs(integer) < INTEGER_MAX) || Object.is(value, -0)) return null;
-    if (integer / power === value) continue;
-    // With more decimals, earlier numbers may become too large.
-    decimals++;
-    at = from - 1;
+/** Finds the fewest decimals that hold all numbers exactly, and fills `integers`. Returns -1 if there are none. */
+function scale(numbers: Float64Array, from: number, count: number): number {
+  if (integers.length < count) integers = new Float64Array(2 * count);
+  const into = integers;
+  for (let decimals = 0; decimals < POWERS.length; decimals++) {
+    const power = POWERS[decimals] ?? 1;
+    let at = 0;
+    // With more decimals, earlier numbers may become too large. So each attempt begins anew.
+    for (; at < count; at++) {
+      const value = numbers[from + at] ?? 0;
+      const integer = Math.floor(value * power + 0.5);
+      if (!(Math.abs(integer) < INTEGER_MAX) || Object.is(value, -0)) return -1;
+      if (integer / power !== value) break;
+      into[at] = integer;
+    }
+    if (at === count) return decimals;
   }
-  return decimals;
+  return -1;
 }
 
 /** The head of a column of integers. `integer` is the first one. */
@@ -60,14 +65,15 @@ export class ColumnCursor {
 
   /** Writes at least one number. `to` is exclusive. There must be room for `columnBytesMax`. */
   write(numbers: Float64Array, from: number, to: number): void {
-    const decimals = decimalsOf(numbers, from, to);
-    if (decimals === null) return this.#writePlain(numbers, from, to);
-    const power = POWERS[decimals] ?? 1;
-    const stepAt = (at: number) => integerOf(numbers[at] ?? 0, power) - integerOf(numbers[at - 1] ?? 0, power);
-    let smallest = to - from > 1 ? stepAt(from + 1) : 0;
-    let largest = smallest;
-    for (let at = from + 2; at < to; at++) {
-      const step = stepAt(at);
+    const count = to - from;
+    const decimals = scale(numbers, from, count);
+    if (decimals < 0) return this.#writePlain(numbers, from, to);
+    const steps = integers;
+    let smallest = count > 1 ? Number.POSITIVE_INFINITY : 0;
+    let largest = -smallest;
+    for (let at = count - 1; at > 0; at--) {
+      const step = (steps[at] ?? 0) - (steps[at - 1] ?? 0);
+      steps[at] = step;
       if (step < smallest) smallest = step;
       if (step > largest) largest = step;
     }
@@ -75,10 +81,11 @@ export class ColumnCursor {
     for (let limit = 1; limit <= largest - smallest; limit *= 2) bits++;
     this.#bytes[this.at++] = decimals;
     this.#bytes[this.at++] = bits;
-    this.writeInteger(integerOf(numbers[from] ?? 0, power));
+    this.writeInteger(steps[0] ?? 0);
     this.writeInteger(smallest);
     if (bits === 0) return;
-    for (let at = from + 1; at < to; at++) this.#writeBits(stepAt(at) - smallest, bits);
+    if (bits <= PIECE_BITS) return this.#writeShortSteps(steps, count, smallest, bits);
+    for (let at = 1; at < count; at++) this.#writeBits((steps[at] ?? 0) - smallest, bits);
     if (this.#restBits > 0) this.#bytes[this.at++] = this.#rest;
     this.#rest = this.#restBits = 0;
   }
@@ -131,8 +138,23 @@ export class ColumnCursor {
     this.at = next;
   }
 
+  /** The usual case of `write`, like `#readShortSteps`. */
+  #writeShortSteps(steps: Float64Array, count: number, smallest: number, bits: number): void {
+    const bytes = this.#bytes;
+    let next = this.at;
+    let rest = 0;
+    let restBits = 0;
+    for (let at = 1; at < count; at++) {
+      rest |= ((steps[at] ?? 0) - smallest) << restBits;
+      for (restBits += bits; restBits >= 8; restBits -= 8, rest >>= 8) bytes[next++] = rest;
+    }
+    if (restBits > 0) bytes[next++] = rest;
+    this.at = next;
+  }
+
   #writePlain(numbers: Float64Array, from: number, to: number): void {
-    const isSame = numbers.subarray(from, to).every((value) => Object.is(value, numbers[from]));
+    let isSame = true;
+    for (let at = from + 1; isSame && at < to; at++) isSame = Object.is(numbers[at], numbers[from]);
     this.#bytes[this.at++] = isSame ? SAME : PLAIN;
     for (let at = from; at < (isSame ? from + 1 : to); at++, this.at += 8)
       this.#view.setFloat64(this.at, numbers[at] ?? 0, true);
