@@ -190,9 +190,9 @@ export function createSimDisk(random: Random, latency: Pick<Latency, 'wait'>): S
         if (isDead('read')) return;
         latency.wait(clock, () => answer(clock, 'read', () => done(null, file.seen.read(position, length))));
       },
-      readSync(position, length) {
+      readSync(position, length, room) {
         enter('read');
-        return file.seen.read(position, length);
+        return inRoom(file.seen.read(position, length), room);
       },
       writeSync(bytes, position) {
         enter('write');
@@ -399,4 +399,11 @@ export function createSimDisk(random: Random, latency: Pick<Latency, 'wait'>): S
       durableNames = new Map(names);
     },
   };
+}
+
+/** Overwrites the room as a real disk does, so that a caller who still needs it is noticed. */
+function inRoom(bytes: Uint8Array, room?: Uint8Array): Uint8Array {
+  if (room === undefined || room.length < bytes.length) return bytes;
+  room.set(bytes);
+  return room.subarray(0, bytes.length);
 }

@@ -17,7 +17,8 @@ export interface DiskFile {
   read(position: number, length: number, done: (error: Error | null, bytes: Uint8Array) => void): void;
   /** Returns the bytes if the system has all of them in memory, and otherwise null. It never waits for the disk. */
   readCached?(position: number, length: number): Uint8Array | null;
-  readSync(position: number, length: number): Uint8Array;
+  /** @param room memory that the result may use, if it is large enough. */
+  readSync(position: number, length: number, room?: Uint8Array): Uint8Array;
   writeSync(bytes: Uint8Array, position: number): void;
   syncSync(): void;
   size(): number;

@@ -222,8 +222,8 @@ function fileOf(descriptor: number, path: string, native: NativeWriteDurably | n
       const bytes = new Uint8Array(length);
       return nativeReadCached(descriptor, bytes, position) ? bytes : null;
     },
-    readSync(position, length) {
-      const bytes = new Uint8Array(length);
+    readSync(position, length, room) {
+      const bytes = room !== undefined && room.length >= length ? room : new Uint8Array(length);
       let filled = 0;
       while (filled < length) {
         const read = fs.readSync(descriptor, bytes, filled, length - filled, position + filled);

@@ -69,10 +69,11 @@ export class GroupIndex {
   /** Adds an entry that is not on disk yet. @returns its serial: a number that tells it from a later entry at the same index. */
   append(entry: LogEntry, crc: number): number {
     this.#add(entry);
+    this.cached.push(entry);
     return this.#places.push(entry.payload.length, crc, KIND_NUMBERS[entry.kind]);
   }
 
-  /** Adds an entry that was read from disk. @param place null if its payload is missing. */
+  /** Adds an entry that was read from disk, but does not cache it. @param place null if its payload is missing. */
   restore(entry: LogEntry, place: EntryPlace | null): void {
     const next = this.#view.lastIndex + 1;
     assert(entry.index === next, () => `the next entry must have index ${next}, not ${entry.index}`);
@@ -203,7 +204,6 @@ export class GroupIndex {
   #add(entry: LogEntry): void {
     this.#view = extend(this.#view, entry.term, 1);
     if (entry.kind === 'configuration') this.#configurations.push({ index: entry.index, payload: entry.payload });
-    this.cached.push(entry);
   }
 
   #keepConfigurations(): void {

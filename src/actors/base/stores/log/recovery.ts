@@ -48,7 +48,7 @@ export interface RecoveryPorts {
 }
 
 /** Bytes read at once; more if a batch is larger. */
-const READ_BYTES = 8 * 1024 * 1024;
+const READ_BYTES = 2 * 1024 * 1024;
 
 /** The position while reading the segments. */
 interface Position {
@@ -67,11 +67,13 @@ export function recover(segments: readonly SegmentFile[], mark: number | null, p
   const beginning = { number: 0, crc: 0 };
   const hasFirstSegment = segments[0] === undefined || segments[0].number === 1;
   let position: Position = { last: hasFirstSegment ? beginning : null, end: SEGMENT_HEADER_BYTES, unreadable: false };
+  // A large fleet has gigabytes of log. New memory for each read would take longer than the reads and their checksums.
+  const room = new Uint8Array(Math.min(READ_BYTES, Math.max(0, ...segments.map(({ file }) => file.size()))));
   segments.forEach((segment, at) => {
     const before = segments[at - 1];
     if (before !== undefined && segment.number !== before.number + 1)
       ports.warn(`log segments between ${before.path} and ${segment.path} are missing`);
-    position = readSegment(segment, at === segments.length - 1, position, mark, ports);
+    position = readSegment(segment, at === segments.length - 1, position, mark, { room, ...ports });
   });
   const { last, end, unreadable } = position;
   const hasLostEnd = endsBefore(last, mark);
@@ -122,18 +124,21 @@ function readSegment(
   isLast: boolean,
   before: Position,
   mark: number | null,
-  ports: RecoveryPorts,
+  ports: RecoveryPorts & { readonly room: Uint8Array },
 ): Position {
   const { path, file } = segment;
   const { groups, cache, crc32c, warn } = ports;
   const size = file.size();
   const read = bufferedReader(segment, size);
+  const readOver = bufferedReader(segment, size, ports.room);
   let { last, unreadable } = before;
   let at = SEGMENT_HEADER_BYTES;
 
   /** Reads one batch. @returns false at the end of the segment. */
   function step(): boolean {
-    const found = readBatch(read, at, size, crc32c);
+    const quick = readBatch(readOver, at, size, crc32c);
+    // The search for the next batch must not overwrite what is left of this one.
+    const found = quick.found === 'whole' ? quick : readBatch(read, at, size, crc32c);
     const nextOffset = isBroken(found) ? findBatch(read, found.next, size, last, crc32c) : -1;
     switch (decideBody(found.found, nextOffset < 0 ? 'none' : 'batch', isLast ? 'last' : 'earlier')) {
       case 'end':
@@ -182,7 +187,7 @@ function readSegment(
       markUncertain(groups);
     }
     if (at === SEGMENT_HEADER_BYTES) segment.canBeginLog = hasAllStates(batch);
-    replay(batch, segment.number, groups, cache);
+    replay(batch, segment.number, groups, isLast ? cache : null);
     last = { number: batch.header.number, crc: batch.header.crc };
     at = batch.end;
     unreadable = false;
@@ -195,14 +200,15 @@ function readSegment(
 const isBroken = (found: FoundBatch): found is Extract<FoundBatch, { found: 'torn' | 'damaged' }> =>
   found.found === 'torn' || found.found === 'damaged';
 
-function bufferedReader({ file }: SegmentFile, size: number): ReadAt {
+/** @param room if given, a read may overwrite the results of earlier ones. */
+function bufferedReader({ file }: SegmentFile, size: number, room?: Uint8Array): ReadAt {
   let buffer: Uint8Array = new Uint8Array(0);
   let bufferOffset = 0;
   return (at, length) => {
     const end = Math.min(size, at + length);
     if (end <= at) return buffer.subarray(0, 0);
     if (at < bufferOffset || end > bufferOffset + buffer.length) {
-      buffer = file.readSync(at, Math.min(size - at, Math.max(length, READ_BYTES)));
+      buffer = file.readSync(at, Math.min(size - at, Math.max(length, READ_BYTES)), room);
       bufferOffset = at;
     }
     return buffer.subarray(at - bufferOffset, end - bufferOffset);

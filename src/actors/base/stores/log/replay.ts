@@ -35,7 +35,8 @@ export function indexOf(groups: GroupIndexes, group: number): GroupIndex {
 /** True if the batch has the state of every group. */
 export const hasAllStates = ({ groups }: ReadBatch): boolean => groups.some(({ group }) => group === ALL_OTHER_GROUPS);
 
-export function replay(batch: ReadBatch, segment: number, groups: GroupIndexes, cache: TailCache): void {
+/** Keeps no reference to the bytes of the batch. @param cache null if its entries are too old to be cached. */
+export function replay(batch: ReadBatch, segment: number, groups: GroupIndexes, cache: TailCache | null): void {
   if (hasAllStates(batch)) forgetOthers(batch, groups);
   for (const { group, before, after } of batch.groups) {
     const index = indexOf(groups, group);
@@ -91,6 +92,8 @@ function stateIn(record: Extract<LogRecord, { type: 'state' }>): GroupState {
   return { intact, hard: hardOf(hard), view: { firstIndex, previousTerm, lastIndex, runs } };
 }
 
+const NO_BYTES = new Uint8Array(0);
+
 interface Payloads {
   /** The payload of the next entry; null if it is lost. */
   next(bytes: number): { readonly payload: Uint8Array; readonly offset: number } | null;
@@ -107,24 +110,27 @@ function payloadsOf({ header, payloads, lost, end }: ReadBatch, segment: number)
       const offset = at;
       at += bytes;
       assert(at <= header.payloadBytes, 'the entries must not exceed the payload bytes of the batch');
-      return lost.has(count++) ? null : { payload: payloads.slice(offset, at), offset: begin + offset };
+      return lost.has(count++) ? null : { payload: payloads.subarray(offset, at), offset: begin + offset };
     },
   };
 }
 
-function applyEntries(record: EntriesRecord, group: GroupIndex, payloads: Payloads, cache: TailCache): void {
+function applyEntries(record: EntriesRecord, group: GroupIndex, payloads: Payloads, cache: TailCache | null): void {
   record.entries.forEach(({ term, kind, bytes, crc }, e) => {
     const found = payloads.next(bytes);
     const index = record.first + e;
     const place: EntryPlace | null =
       found === null ? null : { segment: payloads.segment, offset: found.offset, bytes, crc, kind };
-    const entry: LogEntry = { index, term, kind: KINDS[kind], payload: found?.payload ?? new Uint8Array(0) };
+    const isKept = found !== null && (cache !== null || KINDS[kind] === 'configuration');
+    const entry: LogEntry = { index, term, kind: KINDS[kind], payload: isKept ? found.payload.slice() : NO_BYTES };
     if (record.type === 'copied') {
       if (place !== null) group.restoreCopy(entry, place);
       return;
     }
     if (group.knowledge !== 'known') return;
     group.restore(entry, place);
-    if (place !== null) cache.add(group, [entry]);
+    if (place === null || cache === null) return;
+    group.cached.push(entry);
+    cache.add(group, [entry]);
   });
 }
