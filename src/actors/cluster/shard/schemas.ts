@@ -49,6 +49,18 @@ const COLUMN_BYTES = 5;
 const isSmall = ({ added, runs }: SchemaChange, columns: readonly PooledDefinition[]): boolean =>
   5 * (seriesBytes(added) + 2 * runs.length) <= columns.reduce((sum, { bytes }) => sum + bytes, 0);
 
+/**
+ * Like `intern`, but a change does not pass through the cache, which keeps only the last two of a host anyway. It shares its series with its
+ * base. A snapshot has thousands of changes, and the cache would be most of the work of restoring it.
+ */
+export const internOnlyWhole =
+  (intern: InternSchema): InternSchema =>
+  (series, made) => {
+    if (!made?.hash) return intern(series, made);
+    // As `isSmall`, without measuring each series.
+    return new SeriesList(made.hash, series, 5 * made.change.added.length <= series.length ? made.change : undefined);
+  };
+
 export function createSchemaCache(bytesMax: number = limits.schemas.cacheBytesMax): SchemaCache {
   const byHash = new Map<
     string,

@@ -19,6 +19,8 @@ import { decodeHead, decodeRecords, encodeRecords, recordBytes } from './rows-co
 import { changeBytes, changeToProto, schemaFromProto, schemaToProto, usableChange } from './schema-codec.ts';
 import { SERIES_FORMAT } from './series/series-snapshot.ts';
 import type { UsedSchema } from './schema-table.ts';
+import { internOnlyWhole } from './schemas.ts';
+import { SimilarSchemas } from './similar-schemas.ts';
 import type { Stamp } from './window/stamp-index.ts';
 
 const FORMAT = 2;
@@ -91,13 +93,14 @@ function* pieces({ totals, stamps, schemas, hosts }: ShardParts, captured: reado
   };
   for (const mark of stamps) yield { size: RECORD_BYTES, put: ({ state }) => void state.stamps.push(mark) };
   const encodedSchemas = new Set<string>();
+  const similar = new SimilarSchemas();
   const changePiece = (hash: string, change: SchemaChange, usedAt: number): Piece => {
     encodedSchemas.add(hash);
     const put = ({ state }: Draft) => void state.schemas.push({ ...changeToProto(hash, change), usedAt });
     return { size: changeBytes(change), put };
   };
   const schemaPiece = (schema: Schema, usedAt: number): Piece => {
-    const change = usableChange(schema, (hash) => encodedSchemas.has(hash));
+    const change = usableChange(schema, (hash) => encodedSchemas.has(hash)) ?? similar.add(schema);
     if (change !== undefined) return changePiece(schema.hash, change, usedAt);
     encodedSchemas.add(schema.hash);
     const put = ({ state }: Draft) => void state.schemas.push({ ...schemaToProto(schema), usedAt });
@@ -147,6 +150,7 @@ export function createShardDecoder(
 ): { take(chunk: Uint8Array): void; parts(): ShardParts } {
   const schemas = new Map<string, UsedSchema>();
   const find = (hash: string) => schemas.get(hash)?.schema;
+  const internSaved = internOnlyWhole(intern);
   const hosts: HostRecord[] = [];
   const stamps: Stamp[] = [];
   let totals: ShardTotals = { lastStamp: 0, rowsApplied: 0, samplesApplied: 0 };
@@ -170,7 +174,7 @@ export function createShardDecoder(
       }
       for (const { index, stampMs } of part.stamps) stamps.push({ index: index ?? 0, stampMs: stampMs ?? 0 });
       for (const saved of part.schemas) {
-        const schema = schemaFromProto(saved, find, intern);
+        const schema = schemaFromProto(saved, find, internSaved);
         schemas.set(schema.hash, { schema, lastUsedIndex: saved.usedAt ?? 0 });
       }
       for (const record of part.hosts) hosts.push(hostFromProto(record));

@@ -9,16 +9,21 @@ const textOf = ({ metric, labels, unit, kind }: SeriesDefinition): string =>
 export const isSameSchema = (a: readonly SeriesDefinition[], b: readonly SeriesDefinition[]): boolean =>
   a.length === b.length && a.every((one, at) => one === b[at] || textOf(one) === textOf(b[at] ?? one));
 
-export function changeBetween(base: readonly SeriesDefinition[], series: readonly SeriesDefinition[]): SeriesChange {
+/** @param keyOf series with the same key are equal. */
+export function changeBetween(
+  base: readonly SeriesDefinition[],
+  series: readonly SeriesDefinition[],
+  keyOf: (definition: SeriesDefinition) => unknown = textOf,
+): SeriesChange {
   // An agent keeps the objects of the series before the first one that has changed.
   let same = 0;
   while (same < series.length && series[same] === base[same]) same++;
-  const positions = new Map(base.slice(same).map((definition, at) => [textOf(definition), same + at]));
+  const positions = new Map(base.slice(same).map((definition, at) => [keyOf(definition), same + at]));
   const added: SeriesDefinition[] = [];
   const runs: number[] = [];
   let [start, end] = [0, same];
   for (const definition of series.slice(same)) {
-    const position = positions.get(textOf(definition)) ?? base.length + added.push(definition) - 1;
+    const position = positions.get(keyOf(definition)) ?? base.length + added.push(definition) - 1;
     if (position !== end) {
       if (end > start) runs.push(start, end);
       start = position;

@@ -100,6 +100,22 @@ test('a restored snapshot has the same rows and hosts, for chunks of any size', 
   );
 });
 
+test('the schemas of similar hosts take little room, and come back as they were', () => {
+  const common = Array.from({ length: 100 }, (_, n) => define(`m${n}`));
+  const schemas = Array.from({ length: 50 }, (_, n) => ({
+    schema: schemaOf(common.slice(n % 3).with(n, define(`own${n}`))),
+    lastUsedIndex: n,
+  }));
+  const chunksOf = (some: typeof schemas) => [...encodeShard({ ...PARTS, schemas: some }, [], 1_000)];
+  const bytesOf = (some: typeof schemas) => Buffer.concat(chunksOf(some)).length;
+  assert.ok(bytesOf(schemas) < 4 * bytesOf(schemas.slice(0, 1)));
+  const decoder = createShardDecoder(window(), schemaOf);
+  for (const chunk of chunksOf(schemas)) decoder.take(chunk);
+  const plain = (all: ShardParts['schemas']) =>
+    all.map(({ schema, lastUsedIndex }) => [schema.hash, schema.series, lastUsedIndex]);
+  assert.equal(plain(decoder.parts().schemas), plain(schemas));
+});
+
 test('a snapshot can leave out rows that are stored elsewhere, and then they are reported as missing', () => {
   const original = window();
   for (let at = 0; at < 1_000; at++) original.add(hostRows('h1', AB, [at], [at, at]));
