@@ -115,6 +115,12 @@ test('a query reads each entry once', async () => {
   assert.is((await history.query(START + ENTRIES)).entriesRead, ENTRIES);
 });
 
+test('queries after a restart wait for the history, and do not each read the log', async () => {
+  const history = startHistory(TIMES);
+  const answers = await Promise.all([history.query(START), history.query(START), history.query(START)]);
+  for (const { entriesRead } of answers) assert.ok(entriesRead <= ENTRIES, `${entriesRead} entries were read`);
+});
+
 test('a late row among newer ones is found without reading the whole log', async () => {
   const late = START - 60_000;
   const history = startHistory(TIMES.with(1_500, late));

@@ -4,6 +4,7 @@
 //
 // A part is a range of entries that becomes one file (core/data/history/part-cutter.ts).
 // All replicas cut the log at the same entries, so they store the same parts. A follower copies the leader's files if it can (part-copy.ts).
+import { BehaviorSubject, filter, firstValueFrom, type Observable } from 'rxjs';
 import { describeError, unavailable } from '../../../core/base/errors.ts';
 import type { AppliedEntry } from '../../../core/data/model/frame.ts';
 import { type HostEntry, createEntryFilter, timesOf } from '../../../core/data/history/host-entries.ts';
@@ -18,9 +19,10 @@ import { backoffDelay } from '../../../streams/time/backoff.ts';
 import type { Timer } from '../../../streams/time/clock.ts';
 import { runMachine } from '../../../streams/charts/run-machine.ts';
 import { type Pace, runPaced } from '../../../streams/run-work.ts';
+import type { ShardReader } from '../../cluster/shard/shard-reader.ts';
 import type { ShardReaders } from '../../cluster/shard/shard-readers.ts';
 import type { Shard } from '../../cluster/shard/shard.ts';
-import type { HistoryStore, PartCopy } from './history-store.ts';
+import type { HistoryStore, PartCopy, RowSource } from './history-store.ts';
 import { rowsOfPart } from './log-rows.ts';
 import type { WantedPart } from './part-copy.ts';
 import type { Unstored } from './rows-in-memory.ts';
@@ -101,6 +103,26 @@ async function selectFromLog(
   return found;
 }
 
+/** Like `rowsOfPart`, but it fails if entries are missing. */
+function allRowsOf(shard: Shard, part: TimedPart, hasLost: () => boolean): RowSource {
+  const read = rowsOfPart(shard, part);
+  return async () => {
+    if (!hasLost() && shard.firstReadable <= part.rowsFrom) return read();
+    throw unavailable(`entries from ${part.rowsFrom} have left the log; other brokers store them`);
+  };
+}
+
+/**
+ * After a restart, the history is far behind. Queries wait for it, because each would otherwise read the same entries, and delay it.
+ * @param progress the last entry that it has taken; infinity if it is not behind, or cannot read the log.
+ */
+const reached = (progress: Observable<LogIndex>, index: LogIndex): Promise<unknown> =>
+  firstValueFrom(progress.pipe(filter((position) => position >= index)), { defaultValue: 0 });
+
+/** The entries that the history has not seen yet. They may have old rows, too. */
+const unseen = (reader: ShardReader | null): Part[] =>
+  reader?.isBehind === true ? [{ first: reader.position + 1, last: reader.shard.appliedIndex }] : [];
+
 export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
   const { shard, store, clock, random } = ports;
   // Entries that left the log before this broker kept a history are skipped: their rows are lost.
@@ -113,6 +135,7 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
   let rowsFrom: LogIndex = 0;
   let open = NO_TIMES;
   const oldestWaiting = () => Math.min(open.oldestMs, ...parts.map((part) => part.oldestMs));
+  const progress = new BehaviorSubject<LogIndex>(Number.POSITIVE_INFINITY);
   let stopped = false;
   let retry: Timer | null = null;
   let readAgain: Timer | null = null;
@@ -137,8 +160,9 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
     from: { after, coveredMs: 0 },
     showsMoves: true,
     ready: follow,
-    failed: () => {
+    failed() {
       readAgain = clock.after(baseMs, follow);
+      progress.next(Number.POSITIVE_INFINITY);
     },
   });
 
@@ -151,7 +175,7 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
         if (shard.firstReadable > unread) firstLost ??= unread;
         continue;
       }
-      const { index } = next.entry;
+      const { index, imported } = next.entry;
       const times = timesOfEntry(next.entry);
       const { values, oldestMs } = times;
       const ended = cutter.take(cutEntryOf(next.entry, times));
@@ -160,12 +184,13 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
         open = NO_TIMES;
         machine.send({ type: 'ended', at: clock.monotonic() });
       }
-      if (next.entry.imported) awaitImportEnd();
+      if (imported) awaitImportEnd();
       if (open.oldestMs === Number.POSITIVE_INFINITY) rowsFrom = index;
       open = joinTimes(open, times);
       if (values > 0) sections.add({ first: index, last: index, oldestMs, values }, cutter.first);
     }
     release();
+    progress.next(reader.isBehind ? reader.position : Number.POSITIVE_INFINITY);
     if (reader.isBehind) reader.readMore();
   }
 
@@ -191,14 +216,10 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
   function write(): void {
     const [part] = parts;
     if (part === undefined) return;
-    const read = rowsOfPart(shard, part);
-    const rows = () => {
-      if (firstLost === null && shard.firstReadable <= part.rowsFrom) return read();
-      throw unavailable(`entries from ${part.rowsFrom} have left the log; other brokers store them`);
-    };
+    const rows = allRowsOf(shard, part, () => firstLost !== null);
     ports
       .copyPart(part)
-      .then(async (copy) => stopped || ports.queueWrite(() => store.store(shard.id, part, async () => rows(), copy)))
+      .then(async (copy) => stopped || ports.queueWrite(() => store.store(shard.id, part, rows, copy)))
       .then(
         () => {
           if (!stopped && machine.snapshot.context.reason !== '')
@@ -240,10 +261,8 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
     async recent(selection, pace) {
       // The notification of the latest entries may still be on its way.
       follow();
-      const toRead = sections.before(selection.endMs + 1);
-      // Entries that the reader has not seen yet may have old rows, too.
-      if (reader?.isBehind === true) toRead.push({ first: reader.position + 1, last: shard.appliedIndex });
-      return selectFromLog(shard, toRead, selection, pace);
+      await reached(progress, shard.appliedIndex);
+      return selectFromLog(shard, [...sections.before(selection.endMs + 1), ...unseen(reader)], selection, pace);
     },
     stop() {
       stopped = true;
@@ -252,6 +271,7 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
       readAgain?.cancel();
       importEnd?.cancel();
       reader?.close();
+      progress.complete();
     },
   };
 }
