@@ -136,11 +136,10 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
   stops.add(promql.stepCache);
   const prometheus = createPrometheusApi(promql, clock, ports.controlClients);
   const tsdbStatus = createTsdbStatus({ directory, clock, reach });
+  const feeds = { readers, reader, schemas, clusterEvents };
   const subscriptions = createSubscriptions({
     ...common,
-    readers,
-    schemas,
-    clusterEvents,
+    ...feeds,
     config,
     queries: () => createLocalPool(service),
     random: random.fork('subscriptions'),

@@ -370,7 +370,7 @@ test('if the log cannot be read, the subscription tries again, and then ends', a
     ({ id }) => id === shardOf('a' as HostId, SHARDS),
   );
   assert.ok(shard);
-  for (const time of count(3)) await commit(cluster, hostRows('a', [CPU], [time], [time]));
+  for (const time of count(3)) await commit(cluster, sampleRecord('a', [CPU], [[0, time, time]]));
   const { readEntries } = shard;
   let reads = 0;
   shard.readEntries = (_from, _bytes, done) => {

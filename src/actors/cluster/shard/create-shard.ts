@@ -35,6 +35,7 @@ import { SeriesStore } from './series/series-store.ts';
 import { decodeEntry } from './shard-entry.ts';
 import { createShardDecoder, encodeShard } from './shard-snapshot.ts';
 import { LoadMeter } from './load-meter.ts';
+import { LogContents } from './log-contents.ts';
 import type { Tick } from './tick.ts';
 import { createStampIndex } from './window/stamp-index.ts';
 
@@ -64,6 +65,10 @@ export interface ShardPorts extends Pick<RecordDropperPorts, 'filedHosts'>, Pick
 
 const { sweepEveryMs, sweepPauseMs, logBytesPerSavedSample } = limits.series;
 
+function* inSequence(...all: Iterable<Uint8Array>[]): Iterable<Uint8Array> {
+  for (const chunks of all) yield* chunks;
+}
+
 export function createShard(ports: ShardPorts): Shard {
   const { id, self, log, clock, inspector } = ports;
   const window = createHotWindow(ports.budget);
@@ -76,6 +81,7 @@ export function createShard(ports: ShardPorts): Shard {
   const recorder = createChangeRecorder({ window, series: () => series, hosts: hosts.records });
   const applied = new Subject<AppliedEntry>();
   const restored = new Subject<void>();
+  const contents = new LogContents(applied, restored, () => raft.status.firstIndex);
   const stamps = createStampIndex(limits.shard.stampEvery, limits.shard.stampsMax);
   let appliedIndex: LogIndex = 0;
   let lastStamp: Millis = 0;
@@ -236,14 +242,11 @@ export function createShard(ports: ShardPorts): Shard {
     // After a restart, most queries are for the newest rows. They come from memory even if they are stored elsewhere.
     const fromMs = Math.min(storedBefore, lastStamp - limits.snapshots.horizonMs);
     const { chunkBytes } = limits.snapshots;
-    const all = [
+    return inSequence(
       // Packed rows would take seven times their memory here, so they are left out once they are stored.
       encodeShard(parts, window.capture(fromMs, storedBefore), chunkBytes),
       encodeSeries(series, fromMs, chunkBytes, (samples) => (savedSamples = samples)),
-    ];
-    return (function* () {
-      for (const chunks of all) yield* chunks;
-    })();
+    );
   }
 
   function restore(): Restoring {
@@ -316,6 +319,7 @@ export function createShard(ports: ShardPorts): Shard {
     },
     restored,
     changes: recorder,
+    contents,
     get firstReadable() {
       return raft.status.firstIndex;
     },

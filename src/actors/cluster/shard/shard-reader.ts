@@ -148,6 +148,26 @@ export class ShardReader {
     });
   }
 
+  /**
+   * True if the shard's table of contents lists the next entries. The caller may then get them elsewhere, and pass them with `jumpTo`.
+   * Entries from before the start are skipped.
+   */
+  prepareJump(): boolean {
+    const { contents, firstReadable, appliedIndex } = this.shard;
+    if (this.#reading || this.#gap !== null || this.#position + 1 < Math.max(contents.first, firstReadable))
+      return false;
+    for (let index = this.#position + 1; index <= appliedIndex && this.#skipBefore > 0; index++) {
+      const stampMs = contents.stampOf(index);
+      if (stampMs < this.#skipBefore) this.#moveTo(index, stampMs);
+      else this.#stopSkipping();
+    }
+    return true;
+  }
+
+  jumpTo(index: LogIndex): void {
+    this.#moveTo(index, this.shard.contents.stampOf(index));
+  }
+
   close(): void {
     this.#closed = true;
     this.#ports.tail.readers.delete(this);

@@ -7,7 +7,9 @@ import type { Outcome } from '../../../core/data/cluster/outcome.ts';
 import type { SeriesPredicate } from '../../../core/data/series/predicate.ts';
 import type { MemoryStore, TimeRange } from '../../../core/data/series/store.ts';
 import type { Work } from '../../../core/base/work.ts';
+import type { UnreadRows } from '../../../core/data/model/series-filter.ts';
 import type { RaftGroup } from '../raft/raft-group.ts';
+import type { LogContents } from './log-contents.ts';
 import type { ProposalOutcome, RowProposal } from './row-proposal.ts';
 import type { SampleChanges } from './sample-changes.ts';
 import type { SeriesStore } from './series/series-store.ts';
@@ -48,6 +50,8 @@ export interface HotWindow extends MemoryStore {
     wanted: (series: SeriesDefinition) => boolean,
     maxRows: number,
   ): WindowRead;
+  /** The rows in a range with their own schemas, oldest first. */
+  frames(host: HostId, range: TimeRange): readonly UnreadRows[];
   /** The schemas of rows in the same range. */
   schemas(host: HostId, startMs: Millis, endMs: Millis): ReadonlySet<Schema>;
   /** Visits all hosts, with their numbers in shared memory. */
@@ -84,6 +88,7 @@ export interface Shard {
   /** Emits when a snapshot replaced the state. `applied` may skip the entries that it covers. */
   readonly restored: Observable<void>;
   readonly changes: SampleChanges;
+  readonly contents: LogContents;
   readonly appliedIndex: LogIndex;
   /** The timestamp of the newest applied entry. */
   readonly stampMs: Millis;

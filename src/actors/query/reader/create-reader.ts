@@ -13,7 +13,7 @@ import { createCachedReductions, type WatchedShard } from './cached-reductions.t
 import { reduceMemory } from './plan.ts';
 import { listGroups } from './list-groups.ts';
 import { listSeries, listTexts } from './list-series.ts';
-import { readRows } from './read-rows.ts';
+import { framesInMemory, readRows } from './read-rows.ts';
 import { readSamples } from './read-series.ts';
 import { later } from './find-series.ts';
 import { withGoneLabels } from './gone-labels.ts';
@@ -98,6 +98,7 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
       checkRunning([shard]);
       return { ...read, missingThroughMs: later(read.missingThroughMs, missingThroughMs) };
     },
+    frames: framesInMemory,
     groups: (shard, query, pace) => runPaced(countGroups(shard, query), pace),
     newestRow: (shard, host, metrics, pace) => runPaced(newestRowOf(shard, host, metrics), pace),
     newest: ({ window, series }, host) => later(window.newest(host) ?? null, series.newest(host) ?? null) ?? undefined,

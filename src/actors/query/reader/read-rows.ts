@@ -6,7 +6,7 @@ import { type Pace, runPaced } from '../../../streams/run-work.ts';
 import type { RedisReads } from '../../storage/redis/redis-reads.ts';
 import type { Shard, WindowColumn, WindowRead } from '../../cluster/shard/shard.ts';
 import { later } from './find-series.ts';
-import type { ReadableShard, RowQuery } from './reader.ts';
+import type { ReadableShard, Reader, RowQuery } from './reader.ts';
 import { onlyGroup } from './series-groups.ts';
 import { filesOrMemory, type Sources, storedFloor } from './sources.ts';
 import { readStoredRows } from './stored-rows.ts';
@@ -14,6 +14,9 @@ import { readStoredRows } from './stored-rows.ts';
 type PacedSources = Sources & { readonly pace: Pace };
 
 const NO_ROWS: WindowRead = { timestamps: new Float64Array(0), columns: [], more: false, missingThroughMs: null };
+
+export const framesInMemory: Reader['frames'] = ({ window }, host, range) =>
+  range.startMs > (window.floorOf(host) ?? Number.NEGATIVE_INFINITY) ? window.frames(host, range) : null;
 
 export async function readRows(
   sources: PacedSources,

@@ -14,6 +14,7 @@ import type { PartialResult, ReduceResult } from '../../../core/data/compute/par
 import type { ReduceRequest } from '../../../core/data/compute/request.ts';
 import type { WindowRequest } from '../../../core/data/compute/windows.ts';
 import type { HostRecord, SeriesDefinition } from '../../../core/data/model/frame.ts';
+import type { UnreadRows } from '../../../core/data/model/series-filter.ts';
 import type { Detail } from '../../../core/data/history/detail.ts';
 import type { HostId, Millis } from '../../../core/base/ids.ts';
 import type { Selector } from '../../../core/data/prometheus/selector.ts';
@@ -116,6 +117,8 @@ export interface Reader {
   readonly figures: Readonly<ReadFigures>;
   /** The first rows of a host in a range. @throws VedetteError RESOURCE_EXHAUSTED if too many queries wait for files. */
   rows(shard: Shard, query: RowQuery, pace?: Pace): Promise<WindowRead>;
+  /** The rows that a host has sent for a range, with their own schemas, oldest first. Null if some have left memory. Read them at once. */
+  frames(shard: ReadableShard, host: HostId, range: TimeRange): readonly UnreadRows[] | null;
   /** The number of groups in which the labels of the selected series fit into responses. */
   groups(shard: ReadableShard, query: RowQuery, pace: Pace): Promise<number>;
   /** The time of the row that shows the host's current values. @param metrics as in `RowQuery`. */

@@ -10,7 +10,7 @@ export interface Piece extends HostRows {
   readonly isPartial?: boolean;
 }
 
-/** The smallest unit of delivery: the rows of one log entry, or one response of another broker. */
+/** The smallest unit of delivery: the rows of one or more whole log entries, or one response of another broker. */
 export interface FeedItem {
   readonly pieces: readonly Piece[];
   readonly events: readonly vedette.v1.IEvent[];
@@ -27,7 +27,7 @@ export interface Feed {
   readonly answered: boolean;
   /** True if all available rows were taken. */
   readonly caughtUp: boolean;
-  /** True if the next entry is not in memory, and must be read from the log. Always false for a stream from another broker. */
+  /** True if the next entry is not among the newest, so that `readMore` must get it. Always false for a stream from another broker. */
   readonly behind: boolean;
   /** True while a read that `readMore` started is in progress. */
   readonly reading: boolean;
@@ -41,7 +41,7 @@ export interface Feed {
   peek(): FeedItem | null;
   /** Moves the positions past the result of `peek`. */
   take(): void;
-  /** Starts to read the next entries from the log, unless it is already doing so. */
+  /** Starts to read the next entries, unless it is already doing so. */
   readMore(): void;
   close(): void;
 }

@@ -10,6 +10,7 @@ import type { Clock, Timer } from '../../../streams/time/clock.ts';
 import type { Directory } from '../../cluster/shard/directory.ts';
 import type { SchemaCache } from '../../cluster/shard/schemas.ts';
 import type { ShardReaders } from '../../cluster/shard/shard-readers.ts';
+import type { Reader } from '../reader/reader.ts';
 import type { Feed, Positions } from './feed.ts';
 import { LocalFeed } from './local-feed.ts';
 import { RemoteFeed } from './remote-feed.ts';
@@ -38,6 +39,7 @@ export interface FeedsPorts {
   readonly forwarded: boolean;
   readonly request: vedette.v1.SubscribeRequest;
   readonly selection: Selection;
+  readonly reader: Pick<Reader, 'frames'>;
   readonly positions: Positions;
   /** The start time for shards without a position; null: from now on. */
   readonly sinceMs: Millis | null;
@@ -54,7 +56,7 @@ export interface FeedsPorts {
 }
 
 export function createFeeds(ports: FeedsPorts): Feeds {
-  const { directory, cluster, readers, clock, shards, positions, ready } = ports;
+  const { directory, cluster, clock, shards, positions, ready } = ports;
   let feeds: readonly Feed[] = [];
   const feedByShard = new Map<ShardId, Feed>();
   /** For each shard, how often its stream from another broker has broken. Each new attempt uses the next replica. */
@@ -81,10 +83,8 @@ export function createFeeds(ports: FeedsPorts): Feeds {
 
   function openLocal(shard: ShardId): boolean {
     const feed = LocalFeed.open(shard, {
-      readers,
-      selection: ports.selection,
+      ...ports,
       events,
-      positions,
       // A feed that opens later still starts at the start of the subscription.
       sinceMs: everOpened ? (ports.sinceMs ?? openedMs) : ports.sinceMs,
       until: ports.until?.[shard] ?? Number.POSITIVE_INFINITY,

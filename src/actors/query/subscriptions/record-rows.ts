@@ -32,10 +32,13 @@ interface Wanted {
   readonly slices: Map<number, Schema>;
 }
 
-export function createRecordRows(
-  isWanted: (series: SeriesDefinition) => boolean,
-  intern: InternSchema,
-): (record: SampleRecord) => Piece[] {
+export interface RecordRows {
+  /** True if the schema has a wanted series. */
+  wants(schema: Schema): boolean;
+  piecesOf(record: SampleRecord): Piece[];
+}
+
+export function createRecordRows(isWanted: (series: SeriesDefinition) => boolean, intern: InternSchema): RecordRows {
   const bySchema = new WeakMap<Schema, Wanted | 'none'>();
 
   function choose(schema: Schema): Wanted | 'none' {
@@ -45,7 +48,7 @@ export function createRecordRows(
     return { series, places, whole: series.length === places.length ? schema : null, slices: new Map() };
   }
 
-  return (record) => {
+  function piecesOf(record: SampleRecord): Piece[] {
     const wanted = cached(bySchema, record.schema, choose);
     if (wanted === 'none') return [];
     const { series, places } = wanted;
@@ -62,7 +65,9 @@ export function createRecordRows(
       const schema = cached(wanted.slices, first, () => intern(series.slice(first, first + SLICE_SERIES)));
       return pieceOf(record, some, schema, (at) => placeOf(at) - first);
     });
-  };
+  }
+
+  return { wants: (schema) => cached(bySchema, schema, choose) !== 'none', piecesOf };
 }
 
 /** The times of the samples at these ascending positions, each once. */

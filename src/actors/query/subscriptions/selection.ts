@@ -1,15 +1,15 @@
 // Selects the hosts and series that a subscriber wants. Those who want the same ones share one selection, so that the rows of an entry are
 // filtered only once for all of them.
-import { cached } from '../../../core/base/cached.ts';
+import { cached, remembered } from '../../../core/base/cached.ts';
 import type { AppliedEntry, HostRecord, HostRows, Schema, SeriesDefinition } from '../../../core/data/model/frame.ts';
 import type { HostId } from '../../../core/base/ids.ts';
 import { findLabel, type Labels, labelsOfHost, matchValues } from '../../../core/data/model/labels.ts';
 import { sortedLabels } from '../../../core/data/model/names.ts';
 import { matchEitherSpelling } from '../../../core/data/model/other-spelling.ts';
 import { matchHosts } from '../../../core/data/model/own-hosts.ts';
-import { createSeriesFilter } from '../../../core/data/model/series-filter.ts';
+import { createSeriesFilter, type UnreadRows } from '../../../core/data/model/series-filter.ts';
 import type { Piece } from './feed.ts';
-import { createRecordRows } from './record-rows.ts';
+import { createRecordRows, type RecordRows } from './record-rows.ts';
 
 export interface SelectedRows {
   readonly pieces: readonly Piece[];
@@ -20,6 +20,14 @@ export interface Selection {
   wantsHost(host: HostId): boolean;
   /** The selected rows of an entry. All callers get the same object. */
   pick(entry: AppliedEntry, records: ReadonlyMap<HostId, HostRecord>): SelectedRows;
+  /** The filter for a host that is wanted. */
+  filterOf(host: HostId, records: ReadonlyMap<HostId, HostRecord>): HostFilter;
+}
+
+export interface HostFilter {
+  /** Null if the rows have no wanted series. */
+  ofRows(rows: HostRows | UnreadRows): HostRows | null;
+  readonly ofRecord: RecordRows;
 }
 
 export interface Selections {
@@ -74,7 +82,7 @@ function createSelection(
   const matchesHost = matchHosts(hosts);
   const isNamed = matchEitherSpelling(metrics);
   const tests = Object.entries(labels).map(([name, pattern]) => ({ name, matches: matchValues(pattern) }));
-  const filters = new Map<string, ReturnType<typeof createFilter>>();
+  const filters = new Map<string, HostFilter>();
   const hostMatches = new Map<HostId, boolean>();
   const picked = new WeakMap<AppliedEntry, SelectedRows>();
 
@@ -83,28 +91,30 @@ function createSelection(
   }
 
   /** @param ofHost says for each test whether the host passes it. That counts for series without the label. */
-  function createFilter(ofHost: readonly boolean[]) {
+  function createFilter(ofHost: readonly boolean[]): HostFilter {
     const isWanted = (series: SeriesDefinition): boolean =>
       isNamed(series) &&
       tests.every(({ name, matches }, at) => {
         const own = name === 'metric' ? series.metric : findLabel(series.labels, name);
         return own === undefined || name === 'host' ? ofHost[at] : matches(own);
       });
-    return { ofRows: createSeriesFilter(isWanted, intern), ofRecord: createRecordRows(isWanted, intern) };
+    // The schemas of a fleet's rows are many, but share most of their series.
+    return { ofRows: createSeriesFilter(remembered(isWanted), intern), ofRecord: createRecordRows(isWanted, intern) };
+  }
+
+  function filterOf(host: HostId, records: ReadonlyMap<HostId, HostRecord>): HostFilter {
+    const ofHost = tests.map(({ name, matches }) =>
+      matches(name === 'host' ? host : findLabel(labelsOfHost(records.get(host)), name)),
+    );
+    return cached(filters, ofHost.join(), () => createFilter(ofHost));
   }
 
   function pick(entry: AppliedEntry, records: ReadonlyMap<HostId, HostRecord>): SelectedRows {
-    function filterOf(host: HostId) {
-      const ofHost = tests.map(({ name, matches }) =>
-        matches(name === 'host' ? host : findLabel(labelsOfHost(records.get(host)), name)),
-      );
-      return cached(filters, ofHost.join(), () => createFilter(ofHost));
-    }
     const pieces: Piece[] = entry.rows.flatMap((rows) =>
-      wantsHost(rows.host) ? (filterOf(rows.host).ofRows(rows) ?? []) : [],
+      wantsHost(rows.host) ? (filterOf(rows.host, records).ofRows(rows) ?? []) : [],
     );
     for (const record of entry.samples)
-      if (wantsHost(record.host)) pieces.push(...filterOf(record.host).ofRecord(record));
+      if (wantsHost(record.host)) pieces.push(...filterOf(record.host, records).ofRecord.piecesOf(record));
     if (entry.hosts.some(({ isDropped }) => isDropped)) hostMatches.clear();
     if (pieces.length === 0) return NOTHING;
     return { pieces, bytes: pieces.reduce((sum, piece) => sum + bytesOf(piece), 0) };
@@ -112,6 +122,7 @@ function createSelection(
 
   return {
     wantsHost,
+    filterOf,
     pick: (entry, records) => cached(picked, entry, () => pick(entry, records)),
   };
 }

@@ -24,6 +24,7 @@ import type { Directory } from '../../cluster/shard/directory.ts';
 import type { ClusterEvents } from '../../cluster/control/cluster-events.ts';
 import type { SchemaCache } from '../../cluster/shard/schemas.ts';
 import type { ShardReaders } from '../../cluster/shard/shard-readers.ts';
+import type { Reader } from '../reader/reader.ts';
 import { createClusterFeed, noClusterFeed } from './cluster-feed.ts';
 import { createConflation } from './conflation.ts';
 import { createPositions, type Feed } from './feed.ts';
@@ -45,6 +46,7 @@ export interface SubscriptionPorts extends ActorPorts {
   readonly directory: Directory;
   readonly cluster: ClusterId;
   readonly readers: ShardReaders;
+  readonly reader: Pick<Reader, 'frames'>;
   readonly selections: Selections;
   readonly schemas: SchemaCache;
   readonly clusterEvents: ClusterEvents;
@@ -115,14 +117,8 @@ export function openSubscription(ports: SubscriptionPorts): { close(error: Vedet
   let ended = false;
 
   const feeds = createFeeds({
-    directory,
-    cluster,
-    readers,
-    clock,
-    schemas: ports.schemas,
+    ...ports,
     shards: options.shards,
-    forwarded: ports.forwarded,
-    request,
     selection,
     positions,
     sinceMs,

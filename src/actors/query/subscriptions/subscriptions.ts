@@ -7,6 +7,7 @@ import type { MonitorService } from '../../base/api/monitor-service.ts';
 import type { QueryPool } from '../../base/api/query-client.ts';
 import type { SchemaCache } from '../../cluster/shard/schemas.ts';
 import type { ShardReaders } from '../../cluster/shard/shard-readers.ts';
+import type { Reader } from '../reader/reader.ts';
 import { createSelections } from './selection.ts';
 import { withWarnings } from './stream-warnings.ts';
 import { openSubscription } from './subscription.ts';
@@ -21,6 +22,7 @@ export interface Subscriptions extends Pick<MonitorService, 'subscribe'> {
 export interface SubscriptionsPorts extends ActorPorts {
   readonly directory: Directory;
   readonly readers: ShardReaders;
+  readonly reader: Pick<Reader, 'frames'>;
   readonly schemas: SchemaCache;
   readonly clusterEvents: ClusterEvents;
   readonly config: () => ClusterConfig;
@@ -54,6 +56,7 @@ export function createSubscriptions(ports: SubscriptionsPorts): Subscriptions {
       directory,
       cluster,
       readers,
+      reader: ports.reader,
       selections,
       schemas,
       clusterEvents,

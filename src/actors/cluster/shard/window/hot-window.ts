@@ -16,6 +16,7 @@ import { limits } from '../../../../core/base/limits.ts';
 import { isImpossible } from '../../../../core/base/trusted-time.ts';
 import type { HotWindow, WindowColumn, WindowRead } from '../shard.ts';
 import type { Chunk, ChunkOwner } from './chunk.ts';
+import { readFrames } from './read-frames.ts';
 import type { SchemaIndex } from './schema-index.ts';
 import { listSeries, selectSeries } from './select-series.ts';
 import type { WindowBudget } from './window-budget.ts';
@@ -244,6 +245,7 @@ function forQueries(current: () => Contents): Omit<HotWindow, 'bytes'> {
         return { timestamps: new Float64Array(0), columns: [], more: false, missingThroughMs: null };
       return readRows(window, startMs, endMs, wanted, maxRows);
     },
+    frames: (host, range) => readFrames(host, chunksIn(host, range), range),
     schemas: (host, startMs, endMs) => new Set(chunksIn(host, { startMs, endMs }).map(({ schema }) => schema)),
     eachNumber: (visit) => current().hosts.forEach(({ number }, host) => visit(host, number)),
     schemaNumbers: (host, range) => chunksIn(host, range).map(({ schemaNumber }) => schemaNumber),
