@@ -67,6 +67,15 @@ export function unpack(packed: Uint8Array): Float64Array {
   return new Float64Array(new Uint8Array(packed).buffer);
 }
 
+const borrowed = new Uint8Array(64 * 1024);
+
+/** Like `unpack`, but the result is valid only until the next call. The values in an entry of the log are seldom aligned. */
+export function unpackBriefly(packed: Uint8Array): Float64Array {
+  if (packed.byteOffset % 8 === 0 || packed.length > borrowed.length) return unpack(packed);
+  borrowed.set(packed);
+  return unpack(borrowed.subarray(0, packed.length));
+}
+
 /** Returns only the rows with the indexes in `kept`. @param rows the number of rows in `packed`. */
 export function selectRows(packed: Uint8Array, rows: number, kept: readonly number[]): Uint8Array {
   const values = unpack(packed);

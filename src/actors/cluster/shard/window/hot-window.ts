@@ -10,7 +10,7 @@
 //      to. Reads of evicted times report that rows are missing.
 import type { HostRows, Schema, SeriesDefinition } from '../../../../core/data/model/frame.ts';
 import type { HostId, Millis } from '../../../../core/base/ids.ts';
-import { pack, unpack } from '../../../../core/data/model/series-codec.ts';
+import { pack, unpackBriefly } from '../../../../core/data/model/series-codec.ts';
 import type { TimeRange } from '../../../../core/data/series/store.ts';
 import { limits } from '../../../../core/base/limits.ts';
 import { isImpossible } from '../../../../core/base/trusted-time.ts';
@@ -141,7 +141,7 @@ export function createHotWindow(budget: WindowBudget): WritableWindow {
     ...forQueries(() => contents),
     add({ host, schema, timestamps, packed }) {
       const window = hostOf(host);
-      const values = unpack(packed);
+      const values = unpackBriefly(packed);
       for (let row = 0; row < timestamps.length; ) {
         const time = timestamps[row] ?? Number.NaN;
         const chunk = openChunk(window, schema, time) ?? begin(window, schema, time);
