@@ -1,8 +1,9 @@
 // A fake shard with an endless log. Each entry has the next second of some hosts. The first row is sampled from this machine; each later row
 // differs a little from the one before.
-import { BehaviorSubject, Subject } from 'rxjs';
+import { BehaviorSubject, NEVER, Subject } from 'rxjs';
 import type { RaftGroup, RaftStatus } from '../../src/actors/cluster/raft/raft-group.ts';
 import { createProcCollector } from '../../src/actors/agent/proc-collector.ts';
+import { LogContents } from '../../src/actors/cluster/shard/log-contents.ts';
 import { SeriesMemory } from '../../src/actors/cluster/shard/series/series-memory.ts';
 import { createHotWindow } from '../../src/actors/cluster/shard/window/hot-window.ts';
 import { createWindowBudget } from '../../src/actors/cluster/shard/window/window-budget.ts';
@@ -96,6 +97,7 @@ export function createEndlessShard(
     id,
     raft: { id: shardGroup(id), status, statusChanges: new BehaviorSubject(status) } as unknown as RaftGroup,
     changes: { mark: () => 0, changedFromMs: () => Number.NEGATIVE_INFINITY },
+    contents: new LogContents(NEVER, NEVER, () => 1),
     series: new SeriesStore(new SeriesMemory(() => 0)),
     window: { ...createHotWindow(createWindowBudget(() => 0)), newest: () => startMs },
     hosts: new Map(records),

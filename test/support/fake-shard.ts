@@ -1,6 +1,7 @@
 // A fake replica of a shard, for tests of code that reads its log. The test writes the log, and decides how far the replica has applied it.
-import { Subject } from 'rxjs';
+import { NEVER, Subject } from 'rxjs';
 import type { RaftGroup, RaftStatus } from '../../src/actors/cluster/raft/raft-group.ts';
+import { LogContents } from '../../src/actors/cluster/shard/log-contents.ts';
 import { SeriesMemory } from '../../src/actors/cluster/shard/series/series-memory.ts';
 import { SeriesStore } from '../../src/actors/cluster/shard/series/series-store.ts';
 import { createHotWindow } from '../../src/actors/cluster/shard/window/hot-window.ts';
@@ -121,6 +122,7 @@ export function createFakeReplica({ log, clock, members }: FakeReplicaOptions): 
     applied,
     restored: new Subject<void>(),
     changes: { mark: () => 0, changedFromMs: () => Number.NEGATIVE_INFINITY },
+    contents: new LogContents(NEVER, NEVER, () => 1),
     firstReadable: 1,
     load: () => 0,
     readMs: 0,
