@@ -15,12 +15,13 @@ namespace vedette {
 class Chunks {
  public:
   explicit Chunks(const Job& job) : job_(job), begins_(job.hosts.size() + 1), places_(job.group_of_series.size(), -1) {
-    // The headers are read twice, so that the chunks of a host lie side by side. Rows that arrive meanwhile need not count.
+    // The headers are read twice, so that the chunks of a host lie side by side. A chunk may grow into the range meanwhile, so each gets a place.
     ForEachHeader([&](int32_t, int32_t, const Header& header) { begins_[header.host + 1]++; });
     std::partial_sum(begins_.begin(), begins_.end(), begins_.begin());
     chunks_.reset(new Chunk[begins_.back()]);
     ends_ = begins_;
     ForEachHeader([&](int32_t slab, int32_t number, const Header& header) {
+      if (header.rows == 0 || header.first > job.end || header.last < job.start) return;
       if (ends_[header.host] < begins_[header.host + 1]) chunks_[ends_[header.host]++] = {header, slab, number};
     });
   }
@@ -58,7 +59,6 @@ class Chunks {
     for (size_t n = 0; n < job_.slabs.size(); n++)
       for (int32_t number = job_.headers[2 * n]; number < job_.headers[2 * n + 1]; number++) {
         const Header header = job_.slabs[n].Read(number);
-        if (header.rows == 0 || header.first > job_.end || header.last < job_.start) continue;
         if (static_cast<size_t>(header.host) < job_.hosts.size() && job_.hosts[header.host] >= 0) visit(n, number, header);
       }
   }

@@ -15,7 +15,7 @@ namespace vedette {
 namespace {
 
 /** As in src/core/data/compute/rate.ts. */
-constexpr double kSlackIntervals = 1.1, kLateMs = 5000;
+constexpr double kSlackIntervals = 1.1, kLateMs = 5000, kPauseMs = 300000;
 
 class Reducer {
  public:
@@ -117,7 +117,8 @@ class Reducer {
     double growth = values[to - 1] - values[base];
     for (size_t n = base + 1; n < to; n++)
       if (values[n] < values[n - 1]) growth += values[n - 1];
-    if (from == 0 && job_.holds_firsts) return Hold(series, to, to == 1 ? 0 : growth);
+    const bool goes_on = to < samples_.size && samples_.times[to] - samples_.times[to - 1] <= kPauseMs;
+    if (from == 0 && job_.holds_firsts) return Hold(series, to, to == 1 ? 0 : growth, goes_on);
     Cell* cell = &cells_.get()[series.group * job_.steps + step];
     cell->samples += to - from;
     if (to - base < 2) return;
@@ -126,20 +127,21 @@ class Reducer {
     const double from_ms = samples_.times[base], to_ms = samples_.times[to - 1];
     const double rate = growth / ((to_ms - from_ms) / 1000), interval = (to_ms - from_ms) / (to - 1 - base);
     AddTo(&cell->a, &cell->b, rate);
-    cell->d = std::max(cell->d, to_ms);
-    const Run run{static_cast<double>(series.group), static_cast<double>(step), from_ms, to_ms, interval, rate};
+    const Run run{static_cast<double>(series.group), static_cast<double>(step), from_ms, goes_on ? StartOf(step + 1) - 1 : to_ms, interval, rate};
+    cell->d = std::max(cell->d, run.to);
     if (!FillsStep(run)) runs_[series.group].push_back(run);
   }
 
+  double StartOf(double step) const { return step == 0 ? job_.start : (std::floor(job_.start / job_.step) + step) * job_.step; }
+
   bool FillsStep(const Run& run) const {
-    const double begin = (std::floor(job_.start / job_.step) + run.step) * job_.step, slack = kSlackIntervals * run.interval;
-    const double start = run.step == 0 ? job_.start : begin;
-    const double end = run.step == job_.steps - 1 ? job_.end - kLateMs : begin + job_.step - 1;
-    return run.from - start <= slack && end - run.to <= slack;
+    const double slack = kSlackIntervals * run.interval;
+    const double end = run.step == job_.steps - 1 ? job_.end - kLateMs : StartOf(run.step + 1) - 1;
+    return run.from - StartOf(run.step) <= slack && end - run.to <= slack;
   }
 
-  void Hold(const Series& series, size_t count, double growth) {
-    reduced_->series.insert(reduced_->series.end(), {series.host, series.number, static_cast<int32_t>(count), true});
+  void Hold(const Series& series, size_t count, double growth, bool goes_on) {
+    reduced_->series.insert(reduced_->series.end(), {series.host, series.number, static_cast<int32_t>(count), goes_on});
     reduced_->numbers.resize(reduced_->numbers.size() + kStretch);
     WriteStretch(samples_, 0, count, growth, &*(reduced_->numbers.end() - kStretch));
   }

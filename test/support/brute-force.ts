@@ -84,7 +84,9 @@ function growth(request: ReduceRequest, samples: readonly Sample[], all: readonl
       const [earlier = 0, later = 0] = [run[at - 1]?.value, run[at]?.value];
       grown += later >= earlier ? later - earlier : later;
     }
-    return [{ times: run.map(({ time }) => time), grown }];
+    const lastMs = run.at(-1)?.time ?? 0;
+    const next = all.find(({ host, series, time }) => host === first?.host && series === first.series && time > lastMs);
+    return [{ times: run.map(({ time }) => time), grown, nextMs: next?.time }];
   });
   if (each.length === 0) return Number.NaN;
   return request.fn.kind === 'rate'

@@ -21,10 +21,11 @@ export function cellOf(sample: Sample, moment: Millis): Expected {
   return (got) => (got === undefined ? storedAt > moment || !values.every(isNumber) : values.includes(got));
 }
 
-/** The samples of one series in a step, and its last one before the step. */
+/** The samples of one series in a step, its last one before the step, and its first one after it. */
 interface Run {
   readonly before: Sample | undefined;
   readonly samples: Sample[];
+  after?: Sample | undefined;
 }
 
 export const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
@@ -52,9 +53,13 @@ const atOneTime = (pick: typeof lowest) => (runs: readonly Run[]) => {
 
 const ofEachSeries = (fn: (each: Grown[], query: Steps) => number) => (runs: readonly Run[], query: Steps) => {
   const each = runs
-    .map(({ before, samples }) => (before === undefined ? samples : [before, ...samples]))
-    .filter(({ length }) => length > 1)
-    .map((all) => ({ times: all.map(({ time }) => time), grown: growth(valuesOf(all)) }));
+    .map(({ before, samples, after }) => ({ all: before === undefined ? samples : [before, ...samples], after }))
+    .filter(({ all }) => all.length > 1)
+    .map(({ all, after }) => ({
+      times: all.map(({ time }) => time),
+      grown: growth(valuesOf(all)),
+      nextMs: after?.time,
+    }));
   return each.length === 0 ? Number.NaN : fn(each, query);
 };
 
@@ -101,13 +106,15 @@ export function aggregate(
     measuredIn(series, range).forEach((sample, at, all) => {
       const step = stepMs === 0 ? range.startMs : sample.time - (sample.time % stepMs);
       const before = fn === 'rate' || fn === 'increase' ? all[at - 1] : undefined;
-      cached(runs, step, () => ({ before, samples: [] })).samples.push(sample);
+      const run = cached(runs, step, (): Run => ({ before, samples: [] }));
+      run.samples.push(sample);
+      run.after = fn === 'rate' ? all[at + 1] : undefined;
     });
     for (const [step, run] of runs) cached(steps, step, () => []).push(run);
   }
   const values = new Map<Millis, Expected>();
   for (const [step, runs] of steps) {
-    const used = [...allOf(runs), ...runs.flatMap(({ before }) => before ?? [])];
+    const used = [...allOf(runs), ...runs.flatMap(({ before, after }) => [before ?? [], after ?? []].flat())];
     const value = used.every((sample) => isLastKnown(sample, moment) && isNumber(sample.value))
       ? FUNCTIONS[fn](runs, { stepMs, ...range })
       : UNKNOWN;

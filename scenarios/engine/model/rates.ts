@@ -5,6 +5,8 @@ import type { Millis } from '../../../src/core/base/ids.ts';
 export interface Grown {
   readonly times: readonly Millis[];
   readonly grown: number;
+  /** The time of its first sample after the step. */
+  readonly nextMs: Millis | undefined;
 }
 
 interface Query {
@@ -16,6 +18,7 @@ interface Query {
 
 const SLACK_INTERVALS = 1.1;
 const LATE_MS = 5_000;
+const PAUSE_MS = 300_000;
 
 export function rateOf(series: readonly Grown[], { startMs, endMs, stepMs }: Query): number {
   const newestMs = Math.max(...series.map(({ times }) => times.at(-1) ?? 0));
@@ -23,16 +26,18 @@ export function rateOf(series: readonly Grown[], { startMs, endMs, stepMs }: Que
   const isLast = stepMs === 0 || beginMs + stepMs > endMs;
   const firstMs = Math.max(startMs, beginMs);
   const lastMs = isLast ? endMs : beginMs + stepMs - 1;
-  const lives = series.map(({ times, grown }) => {
+  const endOf = ({ times, nextMs = Number.POSITIVE_INFINITY }: Grown) =>
+    nextMs - (times.at(-1) ?? 0) <= PAUSE_MS ? lastMs : (times.at(-1) ?? 0);
+  const lives = series.map((one) => {
+    const { times, grown } = one;
     const from = times[0] ?? 0;
-    const to = times.at(-1) ?? 0;
-    const early = SLACK_INTERVALS * ((to - from) / (times.length - 1));
+    const spanMs = (times.at(-1) ?? 0) - from;
+    const early = SLACK_INTERVALS * (spanMs / (times.length - 1));
     const late = early + (isLast ? LATE_MS : 0);
-    const life = { rate: grown / ((to - from) / 1000), early, late };
-    const fillsStep = from - firstMs <= early && lastMs - to <= late;
-    return fillsStep
-      ? { ...life, from: firstMs - 1, to: newestMs }
-      : { ...life, from: Math.max(from, firstMs - 1), to };
+    const life = { rate: grown / (spanMs / 1000), early, late };
+    return from - firstMs <= early && lastMs - endOf(one) <= late
+      ? { ...life, from: firstMs - 1, to: Math.max(...series.map(endOf)) }
+      : { ...life, from: Math.max(from, firstMs - 1), to: endOf(one) };
   });
   const isCovered = (time: Millis) => lives.some(({ from, to }) => from < time && time < to);
   // The periods in which some series reported begin and end at these times.

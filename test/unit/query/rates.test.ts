@@ -103,6 +103,12 @@ test('series that are scraped at different moments add up, also in short steps, 
   await assertRates(sent, { startMs: END - MINUTE, endMs: END + 10 * MINUTE }, ['30']);
 });
 
+test('a series that misses some scrapes has not ended', async () => {
+  const isMissed = ({ time }: Sent) => [10, 25, 40].includes(Math.floor((time - START) / MINUTE)) && time % MINUTE > 0;
+  const sent = [...counter('web-0', 'a', 10), ...counter('web-0', 'b', 10).filter((one) => !isMissed(one))];
+  await assertRates(sent, { stepMs: MINUTE }, ['20']);
+});
+
 test('a rate of several series from a broker of 0.6.0 is called an estimate', () => {
   const request = requestOf(BY_HOST);
   function reasonFor(series: number): string {

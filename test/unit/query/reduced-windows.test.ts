@@ -171,7 +171,11 @@ test('while the files cannot be read, a range has all that memory has, and says 
       { label: '__name__', op: '=', value: 'load' },
       { label: 'instance', op: '=~', value: 'h[45]' },
     ],
-    ...{ fn: 'max_over_time', parameters: [], rangeMs: 5 * MINUTE, offsetMs: 0, atMs: null },
+    fn: 'max_over_time',
+    parameters: [],
+    rangeMs: 5 * MINUTE,
+    offsetMs: 0,
+    atMs: null,
     steps: { startMs: START, stepMs: MINUTE, count: 24 },
   };
   const read = ({ reader, shards }: Broker) =>
@@ -200,8 +204,14 @@ test('a top k that slides stays exact while rows arrive, are corrected and packe
     }
     if (second % 5 !== 0) continue;
     const request = {
-      ...{ fn: parseFunction(pick(random, ['avg', 'avg', 'max', 'last'])), metrics: ['load'], hosts: [], labels: {} },
-      ...{ by: ['host'], top: { k: 2, lowest: false, rest: true }, stepMs: null, inThread: true },
+      fn: parseFunction(pick(random, ['avg', 'avg', 'max', 'last'])),
+      metrics: ['load'],
+      hosts: [],
+      labels: {},
+      by: ['host'],
+      top: { k: 2, lowest: false, rest: true },
+      stepMs: null,
+      inThread: true,
       startMs: START + 1_000 * (second - 300),
       endMs: START + 1_000 * second,
     };

@@ -149,6 +149,7 @@ const nameFirsts = (
   mapped(new Array(series.length / SERIES).keys(), 50, (at) => ({
     host: ids[series[at * SERIES] ?? 0] as HostId,
     definition: definitions[series[at * SERIES + 1] ?? 0] as SeriesDefinition,
+    goesOn: series[at * SERIES + 3] === 1,
     ...stretchAt(numbers, at * STRETCH),
   }));
 

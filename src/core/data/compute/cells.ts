@@ -6,7 +6,7 @@
 //   stddev            samples   sum     error   squares   error
 //   first, last       samples   sum     error   values    time      of the values at the earliest or latest time
 //   increase          samples   sum     error   series              of the series that have an increase
-//   rate              samples   sum     error   series    time      of the series that have a rate, and their last sample (rate.ts)
+//   rate              samples   sum     error   series    time      of the series that have a rate, and the end of their runs (rate.ts)
 //   quantile          samples   min     max                         and a separate sketch (sketch.ts)
 //
 // `samples`, `values` and `series` are counts, and `squares` is the sum of the squared samples.
@@ -69,7 +69,7 @@ export function addMoment(
 /** The number of series in a cell of `rate` or `increase`. */
 export const seriesIn = (cells: Float64Array, at: number): number => cells[at + 3] ?? 0;
 
-/** The time of the samples in a cell of `first` or `last`, and that of the last sample in a cell of `rate`. */
+/** The time of the samples in a cell of `first` or `last`, and the time up to which the series in a cell of `rate` reported. */
 export const momentOf = (cells: Float64Array, at: number): number => cells[at + 4] ?? 0;
 
 /** Keeps the smallest or largest value. @param isEmpty true for the first value. */

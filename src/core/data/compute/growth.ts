@@ -8,7 +8,7 @@ import type { Span } from '../history/spans.ts';
 import type { SeriesDefinition } from '../model/frame.ts';
 import { addTo, CELL } from './cells.ts';
 import type { ReduceFunction } from './functions.ts';
-import { fillsStep, type Run } from './rate.ts';
+import { fillsStep, PAUSE_MS, type Run, startOf } from './rate.ts';
 import { type Range, stepOf } from './request.ts';
 
 /** Successive samples of a counter. */
@@ -30,7 +30,12 @@ export function stretchAt(numbers: Float64Array, at: number): Stretch {
 }
 
 /** The samples that a counter has in its first step in memory. */
-export interface FirstStretch extends Stretch {
+export interface HeldStretch extends Stretch {
+  /** True if its next sample comes within `PAUSE_MS`. */
+  readonly goesOn: boolean;
+}
+
+export interface FirstStretch extends HeldStretch {
   readonly host: HostId;
   readonly definition: SeriesDefinition;
 }
@@ -47,7 +52,7 @@ export interface GrowingGroup {
 export class Growth {
   readonly #request: Range & { readonly fn: ReduceFunction };
   readonly #group: GrowingGroup;
-  #hold: ((first: Stretch) => void) | undefined;
+  #hold: ((first: HeldStretch) => void) | undefined;
   /** The growth in the current step, and its rounding error. */
   readonly #sum = new Float64Array(2);
   #step = -1;
@@ -61,7 +66,11 @@ export class Growth {
   #last = 0;
 
   /** @param hold gets the first step instead of the group. */
-  constructor(request: Range & { readonly fn: ReduceFunction }, group: GrowingGroup, hold?: (first: Stretch) => void) {
+  constructor(
+    request: Range & { readonly fn: ReduceFunction },
+    group: GrowingGroup,
+    hold?: (first: HeldStretch) => void,
+  ) {
     this.#request = request;
     this.#group = group;
     this.#hold = hold;
@@ -104,7 +113,7 @@ export class Growth {
     const step = stepOf(this.#request, firstMs);
     const isFirst = this.#step < 0;
     if (step !== this.#step) {
-      this.endStep();
+      this.endStep(firstMs - this.#lastMs <= PAUSE_MS);
       this.#step = step;
       this.#baseMs = isFirst ? firstMs : this.#lastMs;
       this.#base = isFirst ? first : this.#last;
@@ -120,17 +129,25 @@ export class Growth {
   }
 
   /** Call it after the last samples. */
-  endStep(): void {
+  endStep(goesOn = false): void {
     if (this.#step < 0) return;
     const sum = this.#sum[0] as number;
     const growth = Number.isFinite(sum) ? sum + (this.#sum[1] as number) : sum;
-    if (this.#hold === undefined) this.#addToGroup(growth);
-    else this.#hold({ count: this.#samples, firstMs: this.#baseMs, first: this.#base, lastMs: this.#lastMs, growth });
+    if (this.#hold === undefined) this.#addToGroup(growth, goesOn);
+    else
+      this.#hold({
+        count: this.#samples,
+        firstMs: this.#baseMs,
+        first: this.#base,
+        lastMs: this.#lastMs,
+        growth,
+        goesOn,
+      });
     this.#hold = undefined;
     this.#sum[0] = this.#sum[1] = this.#samples = this.#intervals = 0;
   }
 
-  #addToGroup(growth: number): void {
+  #addToGroup(growth: number, goesOn: boolean): void {
     const { cells, runs } = this.#group;
     const at = this.#step * CELL;
     const spanMs = this.#lastMs - this.#baseMs;
@@ -140,9 +157,10 @@ export class Growth {
     if (this.#request.fn.kind === 'increase') return addTo(cells, at + 1, growth);
     const rate = growth / (spanMs / 1000);
     addTo(cells, at + 1, rate);
-    cells[at + 4] = Math.max(cells[at + 4] ?? 0, this.#lastMs);
+    const toMs = goesOn ? startOf(this.#request, this.#step + 1) - 1 : this.#lastMs;
+    cells[at + 4] = Math.max(cells[at + 4] ?? 0, toMs);
     const intervalMs = spanMs / this.#intervals;
-    const run = { step: this.#step, fromMs: this.#baseMs, toMs: this.#lastMs, intervalMs, rate };
+    const run = { step: this.#step, fromMs: this.#baseMs, toMs, intervalMs, rate };
     if (!fillsStep(this.#request, run)) runs.push(run);
   }
 }

@@ -78,8 +78,8 @@ export interface Reduced {
   /** For rates: the number of a group, then one of its runs (rate.ts), and so on. */
   readonly runs: Float64Array;
   /**
-   * For windows and first stretches, four numbers for each series: its host, its own number, its count of samples, and 1 if it is reduced.
-   * `numbers` has the results of these series, one after another.
+   * For windows and first stretches, four numbers for each series: its host, its own number, its count of samples, and a flag. That is 1
+   * if its windows are reduced, or if its stretch goes on. `numbers` has the results of these series, one after another.
    */
   readonly series: Int32Array;
   readonly numbers: Float64Array;

@@ -27,8 +27,10 @@ export interface Run {
 const SLACK_INTERVALS = 1.1;
 /** A range usually ends now, and the newest samples of some series are still on their way. */
 const LATE_MS = 5_000;
+/** A series that is silent for no longer has only missed some samples, so it runs to the end of its step. */
+export const PAUSE_MS = 300_000;
 
-const startOf = ({ startMs, stepMs }: Range, step: number): Millis =>
+export const startOf = ({ startMs, stepMs }: Range, step: number): Millis =>
   step === 0 || stepMs === null ? startMs : (Math.floor(startMs / stepMs) + step) * stepMs;
 
 const isLast = (range: Range, step: number): boolean => step === stepsOf(range) - 1;

@@ -1,7 +1,7 @@
 // Reduces rows (job.ts) in TypeScript. This is used if the native function is missing; tests check that both give the same results.
 // The samples of the series store are always added by `addSamples`.
 import { addExtreme, addMoment, addSquare, addTo, CELL, mergeCell, seriesIn, valueOf } from './cells.ts';
-import { Growth, isGrowth, type Stretch } from './growth.ts';
+import { Growth, type HeldStretch, isGrowth } from './growth.ts';
 import { type Job, type Reduced, REST, type Top } from './job.ts';
 import { PackedChunks } from './packed-chunk.ts';
 import { type Run, runNumbers } from './rate.ts';
@@ -32,8 +32,8 @@ export function reduce(job: Job): Reduced {
     for (const [number, columns] of columnsBySeries(job, chunks)) {
       const samples = samplesOf(job, columns);
       if (samples.times.length === 0) continue;
-      function hold({ count, firstMs, first, lastMs, growth }: Stretch): void {
-        series.push(host, number, count, 1);
+      function hold({ count, firstMs, first, lastMs, growth, goesOn }: HeldStretch): void {
+        series.push(host, number, count, Number(goesOn));
         numbers.push(count, firstMs, first, lastMs, growth);
       }
       if (job.windows === undefined)
@@ -206,7 +206,7 @@ function createGroups(job: Job) {
   };
 
   return {
-    add(group: number, samples: Samples, hold?: (first: Stretch) => void): void {
+    add(group: number, samples: Samples, hold?: (first: HeldStretch) => void): void {
       if (!isGrowth(fn)) return addSamples(job, into, group, samples);
       const growth = new Growth(request, { cells: cellsOf(group), runs: (runs[group] ??= []) }, hold);
       growth.addSamples(samples.times, samples.values);

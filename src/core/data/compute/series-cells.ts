@@ -9,7 +9,7 @@ import { each, type Work } from '../../base/work.ts';
 import { addExtreme, addMoment, addTo, CELL, mergeCell, momentsOf, valueOf } from './cells.ts';
 import type { ReduceFunction } from './functions.ts';
 import { Groups, hostKey, joinedKey, type Key, type LabelSelection, selectLabels, seriesGroupKey } from './groups.ts';
-import { type FirstStretch, Growth, isGrowth, type Stretch } from './growth.ts';
+import { type FirstStretch, Growth, type HeldStretch, isGrowth } from './growth.ts';
 import type { PartialResult } from './partial.ts';
 import type { Run } from './rate.ts';
 import { addSamples } from './reduce.ts';
@@ -50,7 +50,7 @@ export interface AddedSeries {
   readonly hostLabels: Readonly<Record<string, string>> | undefined;
   readonly definition: SeriesDefinition;
   /** For a counter in files: its first stretch in memory (growth.ts). */
-  readonly next?: Stretch | undefined;
+  readonly next?: HeldStretch | undefined;
 }
 
 /** Adding a series throws VedetteError INVALID_ARGUMENT if the result has too many values. */
@@ -97,7 +97,7 @@ export class SeriesCells {
   /** Null unless the function is the growth of counters. */
   #growthOf({ host, definition }: AddedSeries, group: Group): Growth | null {
     const { fn, holdsFirsts } = this.#request;
-    const hold = (first: Stretch) => this.#firsts.push({ host, definition, ...first });
+    const hold = (first: HeldStretch) => this.#firsts.push({ host, definition, ...first });
     return isGrowth(fn) ? new Growth(this.#request, group, holdsFirsts ? hold : undefined) : null;
   }
 
@@ -118,7 +118,7 @@ export class SeriesCells {
       yield 200 + 4 * slice.times.length;
     }
     if (series.next !== undefined) growth?.add(series.next);
-    growth?.endStep();
+    growth?.endStep(series.next?.goesOn);
   }
 
   /** @param spans all of one series in the range. No rollup may be in two steps. Not for quantiles. */
@@ -131,7 +131,7 @@ export class SeriesCells {
       yield 20 + 2 * (span.to - span.from);
     }
     if (series.next !== undefined) growth?.add(series.next);
-    growth?.endStep();
+    growth?.endStep(series.next?.goesOn);
   }
 
   /** The result has all hosts of a top k. */
