@@ -196,13 +196,14 @@ test('a top k that slides stays exact while rows arrive, are corrected and packe
     [define('other'), define('load')],
   ];
   const slabs = new Map<SharedArrayBuffer, Set<number | undefined>>();
-  for (let second = 0; second < 1_500; second++) {
+  for (let second = 0; second < 3_000; second++) {
     for (const host of ['a', 'b', 'c']) {
       const time = START + 1_000 * (second - (random.next() < 0.001 ? 20 : 0));
       const schema = schemas[Math.floor(second / 100) % 2] ?? [];
       window.add(hostRows(host, schema, [time], [random.integer(0, 99), random.integer(0, 99)]));
     }
-    if (second % 5 !== 0) continue;
+    // During the breaks, reused slabs fill with chunks that have as many rows as the old ones.
+    if (second % 5 !== 0 || second % 500 > 150) continue;
     const request = {
       fn: parseFunction(pick(random, ['avg', 'avg', 'max', 'last'])),
       metrics: ['load'],
