@@ -96,7 +96,7 @@ export function HeatChart(props: {
   const legend = () => (
     <div class="legend">
       <span>
-        busiest: {highest()?.name ?? '–'} <b>{percent(highest()?.value)}</b>
+        busiest: {highest()?.name} <b>{percent(highest()?.value)}</b>
       </span>
       <HeatScale from="0 %" to="100 %" />
     </div>
