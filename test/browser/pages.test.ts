@@ -322,7 +322,8 @@ test('a host that only reports by OTLP has a chart for each metric, which loads 
 
   let requests = 0;
   page.on('request', (request) => (requests += Number(/metrics=(queue|jobs)_/.test(request.url()))));
-  await page.goto(`${url}/hosts/exporter-1`);
+  // The legends have the values at the end of the range.
+  await page.goto(`${url}/hosts/exporter-1?from=${(seconds - 300) * 1000}&to=${(seconds - 9) * 1000}`);
   await page.getByText('1001', { exact: true }).waitFor();
   await chart(page, 'jobs_total').getByText('5/s').waitFor();
   assert.ok(requests < 50, `${requests} charts were loaded`);
@@ -339,7 +340,7 @@ test('the page of a host says that earlier rows are missing until they arrive', 
   const error = { code: 'UNAVAILABLE', message: 'no broker could answer' };
   await page.route(/hosts\/exporter-1\/metrics/, (route) => route.fulfill({ status: 503, json: { error } }));
   await page.goto(`${url}/hosts/exporter-1`);
-  const note = page.getByText('Earlier rows are missing: no broker could answer');
+  const note = page.getByText('Could not load the rows: no broker could answer');
   await note.waitFor();
   await page.unrouteAll();
   await note.waitFor({ state: 'detached' });

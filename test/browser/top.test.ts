@@ -134,8 +134,8 @@ test('on a phone, Hosts loads only the rows on the screen, counts what the searc
       for (const { hostId } of request.postDataJSON().requests) loaded.add(hostId);
   });
   await page.goto(`${cluster.url}/hosts?sort=name`);
-  const [first, last] = [page.locator('tbody tr').first(), page.locator('tbody tr').last()];
-  await first.filter({ hasText: '%' }).waitFor();
+  const last = page.locator('tbody tr').last();
+  await page.locator('tbody tr').first().filter({ hasText: '%' }).waitFor();
   assert.not.ok(loaded.has((await last.getAttribute('data-host')) ?? ''));
   await last.scrollIntoViewIfNeeded();
   await last.filter({ hasText: '%' }).waitFor();

@@ -136,7 +136,10 @@ export function createAnswer<Value, Input = undefined>(question: Question<Input,
         ),
       // A value that the server doubts may be complete the next time.
       refetchInterval: ({ state: { data, error } }) =>
-        pauseAfter(error, pause(data) ?? (data !== undefined && doubt(data) !== undefined ? SLOW_RETRY_MS : undefined)),
+        pauseAfter(
+          error,
+          data !== undefined && !changes(data) && doubt(data) !== undefined ? SLOW_RETRY_MS : pause(data),
+        ),
       refetchIntervalInBackground: question.inBackground === true,
       staleTime: ({ state }) => (changes(state.data) ? 0 : Infinity),
       ...(question.name === undefined && { structuralSharing: false }),

@@ -46,28 +46,13 @@ export interface FrameProps {
   readonly notes?: JSX.Element;
 }
 
-/** `children` is the content of the plot area. */
-export function ChartFrame(props: FrameProps & { legend: JSX.Element; children: JSX.Element }) {
-  let plot!: HTMLDivElement;
+/** Moves the cursor, and zooms. */
+function usePointer(view: TimeView, plot: () => HTMLElement) {
   let pressed: { readonly x: number; readonly time: number } | null = null;
   /** Only the chart under the pointer shows the time. */
   const [isHovered, setHovered] = createSignal(false);
-  const { view } = props;
-  const pageHosts = useContext(PageHosts);
-
-  const share = (time: number) => {
-    const [from, to] = view.range();
-    return (time - from) / (to - from);
-  };
-  /** The cursor, if it is within the visible range. */
-  const cursor = () => {
-    const time = view.cursor();
-    return time !== null && share(time) >= 0 && share(time) <= 1 ? time : null;
-  };
-  const isLong = () => view.range()[1] - view.range()[0] > WITH_DATE;
-  const left = (time: number) => `calc(${AXIS_WIDTH}px + (100% - ${AXIS_WIDTH}px) * ${share(time)})`;
   const timeAt = (event: PointerEvent) => {
-    const box = plot.getBoundingClientRect();
+    const box = plot().getBoundingClientRect();
     const along = (event.clientX - box.left - AXIS_WIDTH) / (box.width - AXIS_WIDTH);
     const [from, to] = view.range();
     return from + Math.min(1, Math.max(0, along)) * (to - from);
@@ -76,7 +61,7 @@ export function ChartFrame(props: FrameProps & { legend: JSX.Element; children: 
   function press(event: PointerEvent): void {
     if (event.button !== 0) return;
     pressed = { x: event.clientX, time: timeAt(event) };
-    plot.setPointerCapture(event.pointerId);
+    plot().setPointerCapture(event.pointerId);
     move(event);
   }
   function move(event: PointerEvent): void {
@@ -101,9 +86,42 @@ export function ChartFrame(props: FrameProps & { legend: JSX.Element; children: 
     view.setCursor(null);
   }
   // A finger leaves the chart when it is lifted. So its cursor stays until something else is touched.
-  const pressElsewhere = ({ target }: PointerEvent) => isHovered() && !plot.contains(target as Node) && leave();
+  const pressElsewhere = ({ target }: PointerEvent) => isHovered() && !plot().contains(target as Node) && leave();
   document.addEventListener('pointerdown', pressElsewhere, true);
   onCleanup(() => document.removeEventListener('pointerdown', pressElsewhere, true));
+
+  const handlers = {
+    onPointerDown: press,
+    onPointerMove: move,
+    onPointerUp: release,
+    onPointerCancel() {
+      cancel();
+      leave();
+    },
+    onPointerLeave: ({ pointerType }: PointerEvent) => pointerType !== 'touch' && leave(),
+    onDblClick: () => view.goLive(),
+  };
+  return { isHovered, handlers };
+}
+
+/** `children` is the content of the plot area. */
+export function ChartFrame(props: FrameProps & { legend: JSX.Element; children: JSX.Element }) {
+  let plot!: HTMLDivElement;
+  const { view } = props;
+  const { isHovered, handlers } = usePointer(view, () => plot);
+  const pageHosts = useContext(PageHosts);
+
+  const share = (time: number) => {
+    const [from, to] = view.range();
+    return (time - from) / (to - from);
+  };
+  /** The cursor, if it is within the visible range. */
+  const cursor = () => {
+    const time = view.cursor();
+    return time !== null && share(time) >= 0 && share(time) <= 1 ? time : null;
+  };
+  const isLong = () => view.range()[1] - view.range()[0] > WITH_DATE;
+  const left = (time: number) => `calc(${AXIS_WIDTH}px + (100% - ${AXIS_WIDTH}px) * ${share(time)})`;
 
   return (
     <figure class="card chart">
@@ -118,20 +136,7 @@ export function ChartFrame(props: FrameProps & { legend: JSX.Element; children: 
         </Show>
         {props.legend}
       </figcaption>
-      {/* biome-ignore lint/a11y/noStaticElementInteractions: Escape does the same as a double click. */}
-      <div
-        class="plot"
-        ref={plot}
-        onPointerDown={press}
-        onPointerMove={move}
-        onPointerUp={release}
-        onPointerCancel={() => {
-          cancel();
-          leave();
-        }}
-        onPointerLeave={({ pointerType }) => pointerType !== 'touch' && leave()}
-        onDblClick={() => view.goLive()}
-      >
+      <div class="plot" ref={plot} {...handlers}>
         {props.children}
         <Show when={props.hosts ?? pageHosts?.()}>{(hosts) => <AnnotationMarks view={view} hosts={hosts()} />}</Show>
         <Show when={view.dragged()}>

@@ -18,8 +18,8 @@ export interface SeriesName {
 const HOSTS_SAMPLED = 12;
 /** Exporters are scraped about once a minute at worst. */
 const RECENT = '-2m';
-/** A metric that no host reports may appear at any time. The kind of one that exists hardly ever changes. */
-const EVERY_MS = { missing: 10_000, found: 3_600_000 };
+/** A metric that no host reports may appear at any time. */
+const MISSING_EVERY_MS = 10_000;
 const KNOWN = fresh(undefined);
 const KIND_LABEL = /\.(state|mode|direction)$/;
 
@@ -66,7 +66,7 @@ export function useSeries(
       return isMain() ? null : { metric: metric().selector, ...range };
     },
     ask: askSeries,
-    everyMs: (last) => (last ? EVERY_MS.found : EVERY_MS.missing),
+    everyMs: (last) => (last ? Infinity : MISSING_EVERY_MS),
     patienceMs: LONG_PATIENCE_MS,
   });
   return () => (isMain() ? KNOWN : found());

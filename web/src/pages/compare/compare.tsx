@@ -21,6 +21,12 @@ import { CompareChart } from './compare-chart.tsx';
 /** More lines could not be told apart, and their names might not fit into a request. */
 const HOSTS_MAX = 50;
 
+/** The query that gives a host's page the same time. */
+function ofTime(): string {
+  const kept = ['window', 'from', 'to'].flatMap((name) => (query(name) === null ? [] : [[name, query(name) ?? '']]));
+  return kept.length === 0 ? '' : `?${new URLSearchParams(kept)}`;
+}
+
 export function Compare() {
   const view = createPageView();
   const search = () => query('q') ?? '';
@@ -41,10 +47,6 @@ export function Compare() {
   // A range of the past has no present states.
   const states = createHostStates(() => (view.isLive() ? shown() : []));
   const isSure = () => named().length > 0 || search().trim() === '' || answer().state === 'fresh';
-  const ofTime = () => {
-    const kept = ['window', 'from', 'to'].flatMap((name) => (query(name) === null ? [] : [[name, query(name) ?? '']]));
-    return kept.length === 0 ? '' : `?${new URLSearchParams(kept)}`;
-  };
   const inHosts = (more: Record<string, string> = {}) => {
     const choice = named().length > 0 ? { selected: named().join() } : { q: search() };
     const at = view.isLive() ? {} : { at: query('to') ?? '' };

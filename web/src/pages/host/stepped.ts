@@ -1,5 +1,5 @@
 // Loads values that the brokers have reduced to steps. Unlike live rows, they cost nothing while nobody looks at them.
-import { type Accessor, createMemo, createUniqueId } from 'solid-js';
+import { type Accessor, createMemo } from 'solid-js';
 import { type Answer, lastValue } from '../../answers/answer.ts';
 import { createAnswer, type ReadOptions } from '../../answers/read.ts';
 import type { TimeView } from '../../charts/time-view.ts';
@@ -13,9 +13,8 @@ export const STEP = 5;
 const BEFORE = 60;
 /** A live view asks a little more often than once a step, so that the time of the request does not look like a gap. */
 const PAUSE_SHARE = 0.8;
-/** A range that ended longer ago than this, in seconds, gets new rows only from a host that was cut off. */
+/** A range that ended longer ago than this, in seconds, is requested only once. */
 const SETTLED = 60;
-const SETTLED_PAUSE_MS = 10 * 60_000;
 
 export interface Stepped<Value> {
   readonly answer: Accessor<Answer<Value>>;
@@ -42,12 +41,10 @@ export function useStepped<Value>(
   const length = createMemo(() => Math.round(view.range()[1] - view.range()[0]));
   const isSettled = () => !view.isLive() && view.range()[1] < serverNow() / 1000 - SETTLED;
   const answer = createAnswer({
-    // Each caller has its own `ask`.
-    name: `steps ${createUniqueId()}`,
     // A live range moves all the time, but stays the same question.
     input: () => (isWanted() ? (view.isLive() ? length() : neededRange()) : null),
     ask: (_, signal) => ask(neededRange(), signal),
-    everyMs: () => (isSettled() ? SETTLED_PAUSE_MS : PAUSE_SHARE * 1000 * neededRange().step),
+    everyMs: () => (isSettled() ? Infinity : PAUSE_SHARE * 1000 * neededRange().step),
     patienceMs: LONG_PATIENCE_MS,
     keepsPrevious: true,
     ...options,

@@ -115,7 +115,7 @@ export function createLiveFleet(fleet: Fleet): FleetView {
     isLive: true,
     hosts: createMemo(() => fleet.hosts),
     answer: fleet.list,
-    notice: () => noteOf(live.answer(), 'the figures'),
+    notice: () => (fleet.list().state === 'fresh' ? noteOf(live.answer(), 'the figures') : ''),
     seconds: SECONDS,
     states: ['online', 'suspect', 'stale', 'offline', 'unseen', 'removed', 'unknown', WITH_ALERTS],
     stateOf: stateNow,

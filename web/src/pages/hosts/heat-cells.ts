@@ -1,5 +1,5 @@
 // The data of the heat map: a value for each host and time step. A subscription brings the newest steps. The whole window is requested at
-// first, and again from time to time. A window that ends in the past needs no subscription.
+// first, and again from time to time. A window that ends in the past is requested once.
 import { type Accessor, createEffect, createMemo, on, onCleanup } from 'solid-js';
 import { cached } from '../../../../src/core/base/cached.ts';
 import { isSameJson } from '../../../../src/core/base/collections.ts';
@@ -144,7 +144,7 @@ export function createHeatCells(hosts: Accessor<readonly Host[]>, terms: Accesso
     name: 'heat map',
     input: query,
     ask: askWindow,
-    everyMs: () => (terms().at === null ? 1 : 10) * Math.max(RELOAD_MS, 500 * terms().window.step),
+    everyMs: () => (terms().at === null ? Math.max(RELOAD_MS, 500 * terms().window.step) : Infinity),
     patienceMs: LONG_PATIENCE_MS,
   });
   const newest = useNewestSteps(query);

@@ -18,7 +18,7 @@ import { type Host, hostName } from '../../store/host.ts';
 import { metricOf } from '../../store/metrics.ts';
 import { moment, stepSince } from '../../store/moment.ts';
 import { serverNow } from '../../stream/connection.ts';
-import { createHeatCells, HEAT_WINDOWS, type HeatTerms, type HeatWindow } from './heat-cells.ts';
+import { createHeatCells, HEAT_WINDOWS, type HeatCells, type HeatTerms, type HeatWindow } from './heat-cells.ts';
 import { type HeatPlace, placeHosts } from './heat-groups.ts';
 
 const NAMES_WIDTH = 84;
@@ -37,6 +37,36 @@ interface Pointed {
 
 export const heatWindow = (): HeatWindow =>
   HEAT_WINDOWS.find(({ seconds }) => String(seconds) === query('window')) ?? HEAT_WINDOWS[1];
+
+function draw(canvas: HTMLCanvasElement, cells: HeatCells, places: readonly HeatPlace[]): void {
+  const drawing = startDrawing(canvas);
+  if (drawing === null) return;
+  const { context, width: canvasWidth, height } = drawing;
+  const inner = canvasWidth - NAMES_WIDTH;
+  const ramp = heatRamp();
+  const { lines, range, answer, top } = cells;
+  context.font = '12px system-ui, sans-serif';
+  context.textAlign = 'left';
+  context.textBaseline = 'middle';
+  for (const { host, y, height: rowHeight, label } of places) {
+    const line = lines.get(host.hostId) ?? [];
+    const strip = { x: NAMES_WIDTH, y, width: inner, height: rowHeight };
+    const shares = line.map((value) => (value === null ? null : value / top));
+    drawHeat(context, strip, shares, ramp);
+    // Before its first row, the host may not have existed. After it, empty cells are gaps.
+    for (const [start, end] of answer.state === 'fresh' ? runsWithout(line) : []) {
+      const x = NAMES_WIDTH + (start / line.length) * inner;
+      hatch(context, { x, y, width: ((end - start) / line.length) * inner, height: rowHeight });
+    }
+    context.fillStyle = colour('--muted');
+    if (label !== null) context.fillText(label, 0, y + Math.max(rowHeight / 2, 6), NAMES_WIDTH - 8);
+  }
+  const [from, to] = range;
+  context.font = '11px system-ui, sans-serif';
+  context.textAlign = 'center';
+  for (const { time, text } of timeMarks(from, to, inner))
+    context.fillText(text, NAMES_WIDTH + ((time - from) / (to - from)) * inner, height - 7);
+}
 
 /** Reads its metric, function, window and moment from the address. */
 export function HeatMap(props: { hosts: readonly Host[] }) {
@@ -62,36 +92,6 @@ export function HeatMap(props: { hosts: readonly Host[] }) {
     const { fn, named, series } = cells();
     return metricLines(terms().metric, named, { fn, seconds: terms().window.step, measure: series });
   };
-
-  function draw(): void {
-    const drawing = startDrawing(canvas);
-    if (drawing === null) return;
-    const { context, width: canvasWidth, height } = drawing;
-    const inner = canvasWidth - NAMES_WIDTH;
-    const ramp = heatRamp();
-    const { lines, range, answer, top } = cells();
-    context.font = '12px system-ui, sans-serif';
-    context.textAlign = 'left';
-    context.textBaseline = 'middle';
-    for (const { host, y, height: rowHeight, label } of layout().places) {
-      const line = lines.get(host.hostId) ?? [];
-      const strip = { x: NAMES_WIDTH, y, width: inner, height: rowHeight };
-      const shares = line.map((value) => (value === null ? null : value / top));
-      drawHeat(context, strip, shares, ramp);
-      // Before its first row, the host may not have existed. After it, empty cells are gaps.
-      for (const [start, end] of answer.state === 'fresh' ? runsWithout(line) : []) {
-        const x = NAMES_WIDTH + (start / line.length) * inner;
-        hatch(context, { x, y, width: ((end - start) / line.length) * inner, height: rowHeight });
-      }
-      context.fillStyle = colour('--muted');
-      if (label !== null) context.fillText(label, 0, y + Math.max(rowHeight / 2, 6), NAMES_WIDTH - 8);
-    }
-    const [from, to] = range;
-    context.font = '11px system-ui, sans-serif';
-    context.textAlign = 'center';
-    for (const { time, text } of timeMarks(from, to, inner))
-      context.fillText(text, NAMES_WIDTH + ((time - from) / (to - from)) * inner, height - 7);
-  }
 
   function point(event: PointerEvent | MouseEvent): Pointed | null {
     const box = canvas.getBoundingClientRect();
@@ -121,7 +121,7 @@ export function HeatMap(props: { hosts: readonly Host[] }) {
     const resized = new ResizeObserver(() => setWidth(canvas.clientWidth));
     resized.observe(canvas);
     onCleanup(() => resized.disconnect());
-    createEffect(on([width, cells, layout, () => colour('--text')], draw));
+    createEffect(on([width, cells, layout, () => colour('--text')], () => draw(canvas, cells(), layout().places)));
   });
 
   return (

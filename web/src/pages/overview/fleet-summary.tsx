@@ -97,7 +97,7 @@ export function FleetSummary(props: { shown: ReturnType<typeof createShownFleet>
         <p class="muted small">Hosts with a problem come first, then the busiest.</p>
       </Show>
       <Show when={cards().length > 0}>
-        <Notice text={props.isKnown ? view.notice() : ''} />
+        <Notice text={view.notice()} />
         <div class="cards" data-answer={view.answer().state}>
           <For each={cards()}>{(host) => <HostCard fleet={view} host={host} />}</For>
         </div>

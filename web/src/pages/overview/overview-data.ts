@@ -92,6 +92,7 @@ export function createOverviewData(fleet: Fleet) {
     checks: () => lastValue(checks()),
     receivers: () => lastValue(receivers()),
     isKnown,
+    isLost: (): boolean => lost() !== null,
   };
 }
 

@@ -145,8 +145,8 @@ export function VerdictCard(props: { data: OverviewData }) {
   const alert = createMemo(() => verdict().alert);
   const path = () => (alert() === undefined ? verdict().path : alertAddress(alert() as Alert));
   return (
-    <section class="card verdict" data-tone={verdict().tone}>
-      <header>
+    <section class="card verdict" data-tone={verdict().tone} data-answer={props.data.isLost() ? 'old' : undefined}>
+      <header role={props.data.isLost() ? 'alert' : undefined}>
         <span class="verdict-sign" aria-hidden="true">
           {SIGNS[verdict().tone]}
         </span>

@@ -40,7 +40,6 @@ const GROUPINGS = [
   ['workloads', 'Workloads'],
 ] as const;
 const REFRESH_MIN_MS = 5_000;
-const PAST_REFRESH_MS = 10 * 60_000;
 
 type Program = Json<'Programs'>['programs'][number];
 type Answer = Json<'Programs'> & { readonly by: Resource; readonly hasWorkloads: boolean };
@@ -97,7 +96,7 @@ export function TopPrograms() {
       by: asked.by,
       hasWorkloads: 'workloads' in asked,
     }),
-    everyMs: () => (until() === null ? Math.max(REFRESH_MIN_MS, refreshMs(window())) : PAST_REFRESH_MS),
+    everyMs: () => (until() === null ? Math.max(REFRESH_MIN_MS, refreshMs(window())) : Infinity),
     patienceMs: LONG_PATIENCE_MS,
     keepsPrevious: true,
   });
