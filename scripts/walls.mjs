@@ -6,7 +6,7 @@
 //      the HTTP API and the files in shared-with-pages.mjs; the client imports no code of the server; folders.mjs has the order within src/actors and src/core
 //   9  only the port adapters use timers, clocks and random numbers of the system
 //
-// It also checks that no folder is crowded, that one file asks for the operating system, that pages make their links and requests in the one way that works under a base path, and that servers parse URLs only with
+// It also checks that no folder is crowded, that one file asks for the operating system, that pages make their links and requests in the one way that works under a base path and ask for data only through web/src/answers, and that servers parse URLs only with
 // src/core/base/net/url.ts.
 //
 // `node scripts/walls.mjs [DIR]` checks DIR (default: the repository), and exits with 1 if there is an error. oxlint checks for import cycles
@@ -100,6 +100,11 @@ const ADDRESS_FILES = [
 const BARE_LINK = /\bhref=(?!\{link\()|\b(?:action|src)=\{?["'`]\//;
 const OWN_ADDRESS = /\blocation\.(?:origin|pathname|assign|replace|href\s*=(?!=))|\bhistory\.(?:push|replace)State\b/;
 const OWN_REQUEST = /(?<![.\w])fetch\(|\bnew (?:WebSocket|EventSource)\b/;
+/** A loader or a poll of a page's own would decide for itself what a missing or old answer means. */
+const OWN_LOADER = /\b(?:createResource|createLoader|createPolled|setInterval)\b|(?<![.\w])poll\(|@tanstack\//;
+/** The files that make answers, and the clocks of the pages. */
+const LOADER_FILES = ['web/src/answers/read.ts', 'web/src/parts/now.ts', 'web/src/stream/connection.ts'];
+const USE_ANSWERS = 'ask with createAnswer of web/src/answers/read.ts, or read the clock of web/src/parts/now.ts';
 /** These parse a host of any length. The URL of one of the program's own files has none. */
 const BARE_URL =
   /\bnew URL\((?!.*(?:import\.meta\.url|packageRoot))|\bURL\.(?:canParse|parse)\b|\bdomainTo\w+|\bz\.(?:url|httpUrl)\(/;
@@ -233,6 +238,7 @@ function checkLines(file, text) {
     [isPage, BARE_LINK, () => 'base path: write href={link(…)}, with link from web/src/frame/address.ts'],
     [isPage, OWN_ADDRESS, (found) => `base path: use path, go or dashboardUrl of frame/address.ts, not ${found}`],
     [isPage, OWN_REQUEST, (found) => `base path: use request of web/src/parts/api.ts, not ${found}`],
+    [file.startsWith('web/src/') && !isIn(file, LOADER_FILES), OWN_LOADER, (found) => `${USE_ANSWERS}, not ${found}`],
     [isTimeless, TIME_AND_RANDOM, (found) => `law 9: only port adapters may use ${found}; use a Clock or a Random`],
     [file !== PLATFORM_FILE, PLATFORM, (found) => `use ${PLATFORM_FILE} instead of ${found}`],
     [file !== VARINT_FILE, VARINT, () => `use ${VARINT_FILE} to read or write a varint`],

@@ -40,6 +40,8 @@ const violations: [what: string, file: string, text: string, law: RegExp][] = [
   ['a link forgets the base path', 'web/src/p.tsx', 'const a = <a href={hostPath(id)} />;', /base path/],
   ['a page reads the whole path', 'web/src/p.ts', 'const here = location.pathname;', /base path/],
   ['a page makes its own request', 'web/src/p.ts', "void fetch('/api/v1/hosts');", /base path/],
+  ['a page polls by itself', 'web/src/p.ts', 'setInterval(load, 5_000);', /createAnswer/],
+  ['a page has its own loader', 'web/src/p.ts', 'const [list] = createResource(load);', /createAnswer/],
   ['the pages import the client for Node.js', 'web/src/p.ts', "import { c } from '../../src/client/node.ts';", /law 6/],
   ['the client imports the server', 'src/client/c.ts', "import { r } from '../actors/api/route.ts';", /law 6/],
   ['the client needs Node.js', 'src/client/c.ts', "import { request } from 'node:http';", /law 6/],

@@ -93,6 +93,7 @@ function Board(props: { dashboard: Dashboard; isFresh: boolean }) {
         </Show>
         <div class="controls">
           <TimeControls view={view} />
+          <WhatChanged view={view} hosts={isOfHosts() ? hosts.names() : []} />
         </div>
       </div>
       <Show when={props.dashboard.description}>
@@ -115,7 +116,6 @@ function Board(props: { dashboard: Dashboard; isFresh: boolean }) {
       <div class="dashboard" aria-busy={editor.isChanging()}>
         <PanelGrid panels={props.dashboard.panels} board={{ view, hosts, variables, tools: editor.tools }} />
       </div>
-      <WhatChanged view={view} hosts={isOfHosts() ? hosts.names() : []} />
     </>
   );
 }

@@ -3,6 +3,7 @@ import { createEffect, createMemo, createSignal, For, Index, on, Show } from 'so
 import { lastValue } from '../../answers/answer.ts';
 import { AnswerNote } from '../../answers/answered.tsx';
 import { createPageView, TimeControls } from '../../charts/time-controls.tsx';
+import type { TimeView } from '../../charts/time-view.ts';
 import { WhatChanged } from '../../explain/what-changed.tsx';
 import { link, query, setQuery } from '../../frame/address.ts';
 import { useKeys } from '../../frame/keyboard.ts';
@@ -61,6 +62,28 @@ function errorIn(answer: PanelResults | undefined, written: string, filled: stri
   return answer && result ? asWrittenError(written, withMacros(result, answer.grid), result.problem) : '';
 }
 
+function Examples(props: { view: TimeView }) {
+  /** An example must not lose the dashboard to which a panel is being added. */
+  const ofDashboard = () =>
+    query('dashboard') === null ? '' : `&dashboard=${encodeURIComponent(query('dashboard') ?? '')}`;
+  return (
+    <section class="card empty">
+      <h2>Choose a metric, or write a query</h2>
+      <p class="ways-out">
+        <For each={EXAMPLES}>
+          {([id, text]) => (
+            <a
+              href={link(explorePath({ queries: [{ promql: exampleQuery(id) }] }, whenOf(props.view)) + ofDashboard())}
+            >
+              {text}
+            </a>
+          )}
+        </For>
+      </p>
+    </section>
+  );
+}
+
 export function Explore() {
   const view = createPageView();
   const names = createNames(view);
@@ -111,9 +134,6 @@ export function Explore() {
     setRowsWanted(Math.max(1, others.length));
   }
   const errorOf = (text: string) => errorIn(last(), text, variables.fillQuery(text));
-  /** An example must not lose the dashboard to which a panel is being added. */
-  const ofDashboard = () =>
-    query('dashboard') === null ? '' : `&dashboard=${encodeURIComponent(query('dashboard') ?? '')}`;
   /** The lines of another page's chart take one row each, so that the chart stays in sight. */
   const isCompact = ({ promql, name }: PanelQuery) =>
     rows().length > 2 && Boolean(promql && name) && choiceOf(promql) === null;
@@ -132,6 +152,9 @@ export function Explore() {
         </Show>
         <div class="controls">
           <TimeControls view={view} />
+          <Show when={asked().length > 0}>
+            <WhatChanged view={view} hosts={hostsOf(last()?.results ?? [])} />
+          </Show>
         </div>
       </div>
       <AnswerNote answer={variables.stored()} what="the variables of the dashboard" />
@@ -233,25 +256,7 @@ export function Explore() {
         </div>
       </div>
       <For each={notes()}>{(text) => <Notice text={text} />}</For>
-      <Show
-        when={asked().length > 0}
-        fallback={
-          <section class="card empty">
-            <h2>Choose a metric, or write a query</h2>
-            <p class="ways-out">
-              <For each={EXAMPLES}>
-                {([id, text]) => (
-                  <a
-                    href={link(explorePath({ queries: [{ promql: exampleQuery(id) }] }, whenOf(view)) + ofDashboard())}
-                  >
-                    {text}
-                  </a>
-                )}
-              </For>
-            </p>
-          </section>
-        }
-      >
+      <Show when={asked().length > 0} fallback={<Examples view={view} />}>
         <UnknownMetrics answer={data.answer()} names={names} />
         <PanelCards
           {...filled()}
@@ -262,7 +267,6 @@ export function Explore() {
           isInExplore
           hidesProblems
         />
-        <WhatChanged view={view} hosts={hostsOf(last()?.results ?? [])} />
       </Show>
     </div>
   );
