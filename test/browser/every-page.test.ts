@@ -26,14 +26,19 @@ const MORE = [
   '/explore?q=vedette_hosts',
 ];
 /** These ask nothing of the brokers. */
-const WITHOUT_DATA = /^\/(?:manual|explore$)/;
-/** These pages do not use answers yet. */
-const NOT_MOVED = /^\/(?!manual|dashboards|explore)/;
+const WITHOUT_DATA = /^\/(?:manual|explore$|compare$)/;
+/** A finished search of the past stays true, so these pages must search again to be in doubt. */
+const ASKED_ONCE = /^\/logs|tab=logs/;
 
 const UNSURE = 'main :is([data-answer="old"], [data-answer="failed"], .answer-note)';
 const LOADING = 'main :is([data-answer="loading"], [aria-busy="true"])';
-const STEP_MS = 6_000;
-const DEADLINE_MS = 15_000;
+/** Longer than a page waits for any answer. */
+const OVERDUE_MS = 65_000;
+/** The pause before a page asks again. */
+const RETRY_MS = 2_000;
+const DEADLINE_MS = 10_000;
+/** A new leader doubts its list of targets until all agents have had the time to report. */
+const RECOVERY_MS = 45_000;
 
 const test = suite('every page');
 const wanted = process.env['PAGES']?.split(',');
@@ -86,20 +91,35 @@ async function open(address: string): Promise<void> {
   );
 }
 
-/** Waits until `find` returns nothing. Otherwise it returns the last findings. @param stepMs puts the clock forward between the attempts. */
-async function settled(find: () => Promise<string[]>, stepMs = 0): Promise<string[]> {
+/** Waits until `find` returns nothing, and otherwise returns its last findings. Meanwhile the page's clock leaps by `leapMs` now and then. */
+async function settled(find: () => Promise<string[]>, leapMs = 0, deadlineMs = DEADLINE_MS): Promise<string[]> {
   let found: string[] = [];
+  let leaps = 0;
+  let nextAt = 0;
   async function isClean(): Promise<boolean> {
+    if (leapMs > 0 && performance.now() >= nextAt) {
+      await page.clock.fastForward(leapMs);
+      // The pauses grow, so that a request can arrive between two leaps on a slow machine.
+      nextAt = performance.now() + 100 * ++leaps;
+    }
     found = await find();
-    if (found.length > 0 && stepMs > 0) await page.clock.fastForward(stepMs);
     return found.length === 0;
   }
-  await until('the page has settled', isClean, stepMs === STEP_MS ? DEADLINE_MS / 3 : DEADLINE_MS).catch(() => {});
+  await until('the page has settled', isClean, deadlineMs).catch(() => {});
   return found;
 }
 
-const doubts = (): Promise<string[]> =>
-  page.locator(`${UNSURE}, ${LOADING}`).evaluateAll((all) => all.map(({ outerHTML }) => outerHTML.slice(0, 160)));
+/** Charts below the screen ask for nothing. */
+const onScreen = (selector: string): Promise<string[]> =>
+  page
+    .locator(selector)
+    .evaluateAll((all) =>
+      all
+        .filter((one) => one.getBoundingClientRect().top < innerHeight)
+        .map(({ outerHTML }) => outerHTML.slice(0, 160)),
+    );
+
+const doubts = (): Promise<string[]> => onScreen(`${UNSURE}, ${LOADING}`);
 
 async function falseClaims(address: string): Promise<string[]> {
   const admits = WITHOUT_DATA.test(address) || (await has(UNSURE));
@@ -130,7 +150,7 @@ async function walk(): Promise<void> {
   const found = new Map([[kindOf(new URL(cluster.url)), '/'], ...MORE.map((to) => [to, to] as const)]);
   for (const address of found.values()) {
     await open(address);
-    await settled(doubts);
+    await settled(() => onScreen(LOADING));
     overflows.push(...(await page.evaluate(overflowOfPage)).map((text) => `${address}: ${text}`));
     const links = await page.locator('a[href^="/"]').evaluateAll((all) => all.map((a) => a.getAttribute('href')));
     for (const url of links.map((href) => new URL(href ?? '', cluster.url))) {
@@ -147,8 +167,7 @@ async function walk(): Promise<void> {
     `no link leads to ${missed.join(', ')}; add an address to MORE`,
   );
   const isWanted = (address: string) =>
-    wanted?.some((start) => (start === '/' ? address === start : address.startsWith(start))) ??
-    !NOT_MOVED.test(address);
+    wanted?.some((start) => (start === '/' ? address === start : address.startsWith(start))) ?? true;
   addresses.push(...[...found.values()].filter(isWanted));
 }
 
@@ -193,11 +212,12 @@ test('no page is green, says "nothing" or is blank while it cannot know, and eac
     await open('/nowhere');
     await page.clock.fastForward('06:00');
     await open(address);
-    note(address, 'while the API fails', await settled(() => falseClaims(address), STEP_MS));
+    note(address, 'while the API fails', await settled(() => falseClaims(address), OVERDUE_MS));
     await setNetwork('works');
-    note(address, 'after the API has returned', await settled(doubts, 1_000));
+    note(address, 'after the API has returned', await settled(doubts, RETRY_MS, RECOVERY_MS));
     await setNetwork('hangs');
-    note(address, 'while the API hangs', await settled(() => falseClaims(address), STEP_MS));
+    if (ASKED_ONCE.test(address)) await open(address);
+    note(address, 'while the API hangs', await settled(() => falseClaims(address), OVERDUE_MS));
   }
   await setNetwork('works');
 
@@ -208,12 +228,12 @@ test('no page is green, says "nothing" or is blank while it cannot know, and eac
     process.kill(broker, 'SIGKILL');
     for (const address of addresses) {
       await open(address);
-      note(address, 'while the broker is dead', await settled(() => falseClaims(address), STEP_MS));
+      note(address, 'while the broker is dead', await settled(() => falseClaims(address), OVERDUE_MS));
     }
   } finally {
     cluster.process.kill('SIGCONT');
   }
-  note('the last page', 'after the broker has returned', await settled(doubts, 1_000));
+  note('the last page', 'after the broker has returned', await settled(doubts, RETRY_MS, RECOVERY_MS));
   expectNone([...findings, ...problems]);
   assert.is(loads, 1);
 });

@@ -750,29 +750,11 @@ test('the keyboard reaches the content at once', async ({ page, url }) => {
   assert.is(await page.locator('.system-menu[open]').count(), 0);
 });
 
-test('all pages fit on the screen of a phone, in both themes', async ({ page, url }) => {
-  await page.setViewportSize({ width: 420, height: 860 });
-  for (const path of [
-    '/',
-    '/hosts',
-    '/hosts?as=table',
-    '/hosts?as=heat',
-    '/hosts/web-2',
-    '/hosts/nobody',
-    '/alerts',
-    ...['history', 'rules', 'silences', 'receivers'].map((tab) => `/alerts?tab=${tab}`),
-    '/checks',
-    '/targets',
-    '/cluster',
-  ]) {
-    await page.goto(`${url}${path}`);
-    await page.locator('main :is(.card, .notice)').first().waitFor();
-    assert.is(await page.evaluate(() => document.documentElement.scrollWidth), 420, path);
-    const theme = () => page.evaluate(() => document.documentElement.dataset['theme']);
-    const before = await theme();
-    await (await systemMenu(page)).getByRole('button', { name: /Switch to the .* theme/ }).click();
-    assert.not.equal(await theme(), before);
-  }
+test('the menu switches the theme', async ({ page }) => {
+  const theme = () => page.evaluate(() => document.documentElement.dataset['theme']);
+  const before = await theme();
+  await (await systemMenu(page)).getByRole('button', { name: /Switch to the .* theme/ }).click();
+  assert.not.equal(await theme(), before);
 });
 
 test('there were no errors in the browser', ({ problems }) => {

@@ -1,10 +1,10 @@
 // Keeps a page alive through errors, restarts and upgrades of the dashboard.
-import { createEffect, createSignal, ErrorBoundary, type JSX, on, onCleanup, Show } from 'solid-js';
+import { createEffect, ErrorBoundary, type JSX, on, onCleanup, Show } from 'solid-js';
 import { freshValue } from '../answers/answer.ts';
 import { createAnswer, refreshAnswers } from '../answers/read.ts';
 import { fetchFirstPage, messageOf } from '../parts/api.ts';
 import { browserNow } from '../parts/now.ts';
-import { linkState } from '../stream/connection.ts';
+import { linkState, linkStatus } from '../stream/connection.ts';
 
 const RETRY_MS = 10_000;
 
@@ -33,15 +33,13 @@ function reloadWhen(isDue: () => boolean): void {
 
 /** When a lost connection is back, the page asks for everything again. If the dashboard has been upgraded meanwhile, it reloads. */
 export function followRestarts(): void {
-  const [returns, setReturns] = createSignal(0);
   createEffect(
     on(linkState, (state, before) => {
-      if (state !== 'live' || before !== 'lost') return;
-      setReturns(returns() + 1);
-      void refreshAnswers();
+      if (state === 'live' && before === 'lost') void refreshAnswers();
     }),
   );
-  const build = createAnswer({ name: 'build', input: () => returns() || null, ask: askBuild });
+  // A quick restart, or a change to another dashboard behind a proxy, does not count as a lost connection.
+  const build = createAnswer({ name: 'build', input: () => linkStatus()?.reconnects || null, ask: askBuild });
   reloadWhen(() => ![undefined, '', buildOf(document)].includes(freshValue(build())));
 }
 

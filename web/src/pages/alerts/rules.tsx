@@ -86,6 +86,7 @@ export function Rules(props: { data: AlertsData; search: () => string; onEdit: (
                 </div>
                 <div class="words">
                   <p
+                    class="rule-words"
                     classList={{ 'rule-query': !entry.description && !!entry.rule.promql }}
                     title={conditionText(entry.rule)}
                   >

@@ -91,7 +91,7 @@ export function SystemMap() {
   return (
     <>
       <div class="break-it map-page" classList={{ open: chosen() !== undefined }}>
-        <section class="card stage">
+        <section class="card stage" data-answer={system.map().state}>
           <Headline cluster={system} title="Map" text={sentence()} />
           <Problem text={system.faults.change.problem()} />
           <Show when={system.isKnown()}>

@@ -92,7 +92,7 @@ export function Meanwhile(props: { host: WatchedHost; hostId: string; shard: num
     return host.rows.between(...view.range());
   });
   const proof = () => {
-    if (host.version() === 0) return 'no row yet';
+    if (host.version() === 0) return 'waiting for a row';
     if (host.waiting() > 0) return `${count(host.waiting(), 'row')} not here yet`;
     return `${count(host.missing(), 'row')} missing`;
   };

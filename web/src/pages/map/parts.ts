@@ -154,7 +154,7 @@ export function dashboardParts({ brokers, dashboard }: Reading): Record<'dashboa
     subscribers: {
       name: 'Subscribers',
       state: `${browsers} connected`,
-      tone: browsers > 0 ? 'ok' : 'plain',
+      tone: browsers > 0 && isServing ? 'ok' : 'plain',
       line: count(subscriptions, 'subscription'),
       figures: { 'Browsers and programs': browsers, Subscriptions: subscriptions },
     },

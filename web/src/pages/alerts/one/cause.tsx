@@ -9,7 +9,7 @@ import { Named } from '../../../explain/alert-changes.tsx';
 import { namesOf } from '../../../explain/change-list.tsx';
 import { hostPath, link } from '../../../frame/address.ts';
 import { count, whenText } from '../../../parts/format.ts';
-import { activeAlerts, type Alert, pastAlerts } from '../../../store/alerts.ts';
+import { activeAlerts, type Alert, pastAlerts, alertsAnswer } from '../../../store/alerts.ts';
 import { hostName } from '../../../store/host.ts';
 import { may } from '../../../store/session.ts';
 import { alertAddress } from '../alert-address.ts';
@@ -91,7 +91,8 @@ function Waits(props: { alert: Alert }) {
 }
 
 export function Cause(props: { alert: Alert }) {
-  const findings = () => [...(props.alert.cause ? [] : ['No cause found']), ...findingsOf(props.alert)];
+  const noCause = () => (alertsAnswer().state === 'fresh' ? 'No cause found' : 'The cause is not known now');
+  const findings = () => [...(props.alert.cause ? [] : [noCause()]), ...findingsOf(props.alert)];
   const neighbours = createMemo(() => othersOf(props.alert).filter((other) => isNeighbour(props.alert, other)));
   const simultaneous = createMemo(() => simultaneousOf(props.alert));
   const whole = createLines(
@@ -195,11 +196,12 @@ export function Changes(props: { alert: Alert }) {
 export function Lines(props: { alert: Alert }) {
   const host = () => suspectOf(props.alert);
   const search = () => `/logs?host=${encodeURIComponent(host())}&${rangeAround(props.alert)}`;
+  const none = () => (alertsAnswer().state === 'fresh' ? 'None are kept with this alert.' : 'They are not known now.');
   const maySearch = () => host() !== '' && may('operator');
   return (
     <Show when={props.alert.logLineCount || maySearch()}>
       <Part title="Last log lines" more={maySearch() ? [`Search on ${hostName(host())}`, search()] : undefined}>
-        <Show when={props.alert.logLineCount} fallback={<p class="muted">None are kept with this alert.</p>}>
+        <Show when={props.alert.logLineCount} fallback={<p class="muted">{none()}</p>}>
           <LineList alert={props.alert} />
         </Show>
       </Part>

@@ -5,7 +5,7 @@ import { lastValue } from '../../../answers/answer.ts';
 import { noteOf } from '../../../answers/answered.tsx';
 import { createRouteAnswer } from '../../../answers/read.ts';
 import { spanText, whenText } from '../../../parts/format.ts';
-import { activeAlerts, type Alert } from '../../../store/alerts.ts';
+import { activeAlerts, type Alert, alertsAnswer } from '../../../store/alerts.ts';
 import { failureOfReceiver, receiversIn } from '../alert-facts.ts';
 import type { AlertsData } from '../alerts-data.ts';
 import { Part } from './part.tsx';
@@ -120,7 +120,7 @@ export function Told(props: { alert: Alert; data: AlertsData }) {
   const isUnheard = () => props.alert.notified.length + props.alert.notifiedOfEnd.length + props.alert.to.length === 0;
   const remark = () =>
     [
-      isUnheard() && props.alert.heldBy === '' ? 'Nobody was told.' : '',
+      isUnheard() && props.alert.heldBy === '' && alertsAnswer().state === 'fresh' ? 'Nobody was told.' : '',
       hindranceOf(props.alert),
       noteOf(fate(), 'the reasons'),
     ]
