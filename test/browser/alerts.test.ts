@@ -198,62 +198,6 @@ test('a failing job is accepted as normal on its page, and that is undone in the
   assert.match(audit, /undid the acceptance \w+: A systemd unit has failed on batch/);
 });
 
-test('a question names what a deletion affects, such as the week-long silence of a whole host', async () => {
-  async function questionOf(name: string): Promise<string> {
-    let question = '';
-    await until('the page knows what depends on it', async () => {
-      page.once('dialog', (dialog) => {
-        question = dialog.message();
-        void dialog.dismiss();
-      });
-      await button(name).click();
-      return !question.includes('does not know');
-    });
-    return question;
-  }
-  await page.setViewportSize({ width: 1366, height: 768 });
-  await put('silences/move', { hosts: ['web-1'], for: '7d', why: 'the move' });
-  await page.goto(pages.get('twin') ?? '');
-  assert.match(await questionOf('End silence'), /web-1, everything · until .* · the move/);
-  await fetch(`${cluster.url}/api/v1/silences/move`, { method: 'DELETE', headers: JSON_TYPE });
-  await page.goto(`${cluster.url}/alerts?tab=receivers`);
-  assert.match(await questionOf('Delete ops'), 'It is the only receiver');
-  await put('status-pages/acme', { checks: { Shop: 'shop' } });
-  await page.goto(`${cluster.url}/checks?check=shop`);
-  assert.match(await questionOf('Delete'), '/status/acme');
-});
-
-test('after a lost answer, the second attempt leaves one silence, one token and one check', async () => {
-  const other = await browser.newPage();
-  async function sendTwice(path: string, action: string, list: string): Promise<number> {
-    const count = async () => ((await cluster.json(`/api/v1/${list}`)) as Record<string, unknown[]>)[list]?.length ?? 0;
-    const before = await count();
-    await other.route(`**/api/v1/${path}`, (route) =>
-      route.request().method() === 'GET' ? route.continue() : route.fetch().then(() => route.abort()),
-    );
-    const press = () => other.getByRole('button', { name: action, exact: true }).click();
-    await press();
-    await other.getByText('It is safe to try again').waitFor();
-    await other.unrouteAll({ behavior: 'wait' });
-    await press();
-    await other.locator('[aria-busy="true"]').waitFor({ state: 'detached' });
-    assert.is(await other.getByRole('alert').count(), 0, path);
-    return (await count()) - before;
-  }
-  await other.goto(`${cluster.url}/alerts?tab=silences`);
-  await other.getByLabel('Hosts to silence').fill('db-*');
-  assert.is(await sendTwice('silences', 'Silence', 'silences'), 1);
-  await other.goto(`${cluster.url}/settings?tab=tokens`);
-  await other.getByRole('button', { name: 'New token' }).click();
-  await other.getByLabel('Name').fill('ci');
-  assert.is(await sendTwice('tokens', 'Create token', 'tokens'), 1);
-  await other.goto(`${cluster.url}/checks`);
-  await other.getByRole('button', { name: 'Watch a scheduled job' }).click();
-  await other.getByLabel('Name').fill('Weekly report');
-  assert.is(await sendTwice('checks/*', 'Save check', 'checks'), 1);
-  await other.close();
-});
-
 test('on a phone, the controls of Hosts take two lines until they are opened', async () => {
   await page.goto(`${cluster.url}/hosts`);
   await button('Options').waitFor();
@@ -394,6 +338,63 @@ test('an e-mail address leads to the fields for mail, which are tested before sa
   await dialog.getByLabel('Mail server').fill('localhost');
   await button('Save receiver').click();
   await dialog.getByText('write Password in full: it is kept only for the same server').waitFor();
+});
+
+test('a question names what a deletion affects, such as the week-long silence of a whole host', async () => {
+  async function questionOf(name: string): Promise<string> {
+    let question = '';
+    await until('the page knows what depends on it', async () => {
+      page.once('dialog', (dialog) => {
+        question = dialog.message();
+        void dialog.dismiss();
+      });
+      await button(name).click();
+      return !question.includes('does not know');
+    });
+    return question;
+  }
+  await page.setViewportSize({ width: 1366, height: 768 });
+  await put('silences/move', { hosts: ['web-1'], for: '7d', why: 'the move' });
+  await page.goto(pages.get('twin') ?? '');
+  assert.match(await questionOf('End silence'), /web-1, everything · until .* · the move/);
+  await fetch(`${cluster.url}/api/v1/silences/move`, { method: 'DELETE', headers: JSON_TYPE });
+  await put('alerts/rules/paged', { promql: 'vector(1) > 2', to: ['ops'] });
+  await page.goto(`${cluster.url}/alerts?tab=receivers`);
+  assert.match(await questionOf('Delete ops'), 'It is the only receiver of these rules: paged');
+  await put('status-pages/acme', { checks: { Shop: 'shop' } });
+  await page.goto(`${cluster.url}/checks?check=shop`);
+  assert.match(await questionOf('Delete'), '/status/acme');
+});
+
+test('after a lost answer, the second attempt leaves one silence, one token and one check', async () => {
+  const other = await browser.newPage();
+  async function sendTwice(path: string, action: string, list: string): Promise<number> {
+    const count = async () => ((await cluster.json(`/api/v1/${list}`)) as Record<string, unknown[]>)[list]?.length ?? 0;
+    const before = await count();
+    await other.route(`**/api/v1/${path}`, (route) =>
+      route.request().method() === 'GET' ? route.continue() : route.fetch().then(() => route.abort()),
+    );
+    const press = () => other.getByRole('button', { name: action, exact: true }).click();
+    await press();
+    await other.getByText('It is safe to try again').waitFor();
+    await other.unrouteAll({ behavior: 'wait' });
+    await press();
+    await other.locator('[aria-busy="true"]').waitFor({ state: 'detached' });
+    assert.is(await other.getByRole('alert').count(), 0, path);
+    return (await count()) - before;
+  }
+  await other.goto(`${cluster.url}/alerts?tab=silences`);
+  await other.getByLabel('Hosts to silence').fill('db-*');
+  assert.is(await sendTwice('silences', 'Silence', 'silences'), 1);
+  await other.goto(`${cluster.url}/settings?tab=tokens`);
+  await other.getByRole('button', { name: 'New token' }).click();
+  await other.getByLabel('Name').fill('ci');
+  assert.is(await sendTwice('tokens', 'Create token', 'tokens'), 1);
+  await other.goto(`${cluster.url}/checks`);
+  await other.getByRole('button', { name: 'Watch a scheduled job' }).click();
+  await other.getByLabel('Name').fill('Weekly report');
+  assert.is(await sendTwice('checks/*', 'Save check', 'checks'), 1);
+  await other.close();
 });
 
 test.run();

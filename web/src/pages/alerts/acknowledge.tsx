@@ -60,7 +60,7 @@ export function Acknowledge(props: { alerts: readonly Alert[]; all?: boolean }) 
     if (problem === undefined) return;
     throw new Error(ids.length === 1 ? problem : `${others.length + 1} of ${ids.length} alerts are left. ${problem}`);
   });
-  const isIdle = () => acknowledging.isUnderWay() || (waiting().length === 0 && taken() === undefined);
+  const isIdle = () => taken() === undefined && (acknowledging.isUnderWay() || waiting().length === 0);
   async function press(): Promise<void> {
     if (isIdle()) return;
     if (taken()) return void setWriting(true);
