@@ -44,7 +44,7 @@ export const isGrowth = ({ kind }: ReduceFunction): boolean => kind === 'rate' |
 
 const growthFrom = (before: number, value: number): number => (value >= before ? value - before : value);
 
-export interface GrowingGroup {
+interface GrowingGroup {
   readonly cells: Float64Array;
   readonly runs: Run[];
 }
