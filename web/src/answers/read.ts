@@ -128,7 +128,8 @@ export function createAnswer<Value, Input = undefined>(question: Question<Input,
   const options = createMemo((): QueryObserverOptions<Value> => {
     const input = question.input?.();
     return {
-      queryKey: [name, input],
+      // A question that is asked once would take a kept value of any age for fresh, so it shares none with one that repeats.
+      queryKey: [name, input, everyMs === undefined],
       enabled: input !== null && question.isPaused?.() !== true,
       queryFn: ({ signal }) =>
         within(patienceMs * GIVE_UP_FACTOR, (late) =>

@@ -7,7 +7,7 @@ import type { Json } from '../parts/api.ts';
 let reading: Reading<Json<'Session'>> | undefined;
 
 /** It is asked for at its first use, because pages without a dashboard have none. */
-export const session = () => (reading ??= createRoot(() => createRouteAnswer('GET /api/v1/session'), null))();
+const session = () => (reading ??= createRoot(() => createRouteAnswer('GET /api/v1/session'), null))();
 
 export const ownToken = (): Json<'Session'>['token'] => lastValue(session())?.token ?? null;
 
