@@ -65,7 +65,7 @@ export function Brokers(props: { data: ClusterData }) {
                       {broker().role[0]}
                     </span>{' '}
                     <Show when={broker().silentSinceMs}>
-                      {(sinceMs) => <span class="muted small">since {timeText(sinceMs())}</span>}
+                      {(sinceMs) => <span class="muted small silent-since">since {timeText(sinceMs())}</span>}
                     </Show>
                   </td>
                   <td class="number">{broker().leads === null ? '–' : `${broker().leads} of ${shards()}`}</td>

@@ -35,7 +35,7 @@ export function Inspector(props: { source: Source }) {
   const tracks = () => props.source.tracks();
   const [instant, setInstant] = createInstant(props.source);
   const first = createMemo((before: string | null) => mostInteresting(tracks(), before), null);
-  const chosen = () => query('machine') ?? first();
+  const chosen = () => query('machine') ?? props.source.failures?.[0]?.machine ?? first();
   const track = createMemo(() => tracks().get(chosen() ?? ''));
   const entries = createMemo(() => {
     const at = instant();
@@ -70,8 +70,16 @@ export function Inspector(props: { source: Source }) {
       </header>
       <Notice text={props.source.problem()} />
       <For each={props.source.failures}>
-        {({ expectation, evidence, at }) => (
-          <button type="button" class="unmet" aria-current={instant() === at} onClick={() => setInstant(at)}>
+        {({ expectation, evidence, at, machine }) => (
+          <button
+            type="button"
+            class="unmet"
+            aria-current={instant() === at}
+            onClick={() => {
+              setInstant(at);
+              if (machine !== undefined) setQuery({ machine });
+            }}
+          >
             <b>✘ {expectation}</b> failed at {clockText(props.source, at)}
             <span>{evidence}</span>
           </button>

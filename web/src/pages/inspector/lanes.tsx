@@ -223,7 +223,7 @@ function Marks(props: { source: Source; instant: number | null; share: (at: numb
   return (
     <>
       <For each={props.source.noMajority?.filter(({ from }) => props.share(from) < 1)}>
-        {({ from, to }) => (
+        {({ from, to, group }) => (
           <span
             class="no-majority"
             style={{
@@ -231,7 +231,7 @@ function Marks(props: { source: Source; instant: number | null; share: (at: numb
               right: `${100 * Math.max(0, 1 - props.share(to))}%`,
             }}
           >
-            no majority
+            {group ? `${group} has no majority` : 'no majority'}
           </span>
         )}
       </For>

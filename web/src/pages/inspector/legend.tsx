@@ -42,7 +42,10 @@ export function Legend(props: {
     if (at === null) return `Now: ${leadershipAt(props.tracks, Infinity)}.`;
     const gone = (props.source.noMajority ?? [])
       .filter(({ from, to }) => from <= at && at <= to)
-      .map(({ from, to }) => ` The majority was gone from ${time(from)} to ${time(to)}.`);
+      .map(
+        ({ from, to, group }) =>
+          ` The majority${group ? ` of ${group}` : ''} was gone from ${time(from)} to ${time(to)}.`,
+      );
     return `At ${time(at)}: ${leadershipAt(props.tracks, at)}.${gone.join('')}`;
   }
   const faults = () => faultsAt(props.source.faults(), props.instant ?? props.source.span()[1]).map(faultText);

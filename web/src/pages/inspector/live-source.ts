@@ -1,5 +1,5 @@
 // The statecharts of the running cluster. The processes are asked only while the page is open.
-import { type Accessor, createMemo, createUniqueId } from 'solid-js';
+import { type Accessor, createMemo } from 'solid-js';
 import { isSilent, type Past, withSilence } from '../../../../src/core/data/cluster/machine-past.ts';
 import { lastValue } from '../../answers/answer.ts';
 import { createAnswer, createRouteAnswer } from '../../answers/read.ts';
@@ -24,16 +24,13 @@ const PAIRED_MS = 8_000;
 const timeSince = (askedAt: number): number =>
   Math.min(KEPT_MS, OVERLAP_MS * (1 + Math.ceil(Math.abs(Date.now() - askedAt) / OVERLAP_MS)));
 
-/** Each answer continues the one before, so a source shares none with another, and does not pause in a hidden tab. */
-function continued(name: string) {
-  const id = createUniqueId();
-  return { name, input: () => id, inBackground: true, doubt: () => undefined };
-}
+/** Each answer continues the one before, so these questions have no name to share them by, and do not pause in a hidden tab. */
+const CONTINUED = { inBackground: true, doubt: () => undefined };
 
 function createMessages(): Accessor<readonly Message[]> {
   let askedAt = 0;
   const answer = createAnswer({
-    ...continued('messages'),
+    ...CONTINUED,
     everyMs: MESSAGES_EVERY_MS,
     async ask(_, signal) {
       const began = Date.now();
@@ -68,7 +65,7 @@ export function createLiveSource(chosen: Accessor<string | null> = () => null): 
     if (detail?.endedAt !== undefined) pasts.set(id, endedPast(detail, detail.endedAt, atMs));
   }
 
-  async function askMachines(_: string, signal: AbortSignal) {
+  async function askMachines(_: undefined, signal: AbortSignal) {
     if (pasts.size === 0)
       for (const lane of (await request('GET /api/v1/lanes', { signal })).lanes) pasts.set(lane.last.id, lane);
     const began = Date.now();
@@ -85,7 +82,7 @@ export function createLiveSource(chosen: Accessor<string | null> = () => null): 
     return { began, aheadMs, complete: list.complete };
   }
 
-  const answer = createAnswer({ ...continued('machines'), everyMs: MACHINES_EVERY_MS, ask: askMachines });
+  const answer = createAnswer({ ...CONTINUED, everyMs: MACHINES_EVERY_MS, ask: askMachines });
   const staged = readFaults();
   const known = createMemo(() => {
     const now = answer();

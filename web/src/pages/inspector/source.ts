@@ -18,7 +18,19 @@ export interface Fault {
 export type Message = Json<'Message'>;
 export const isVote = ({ type }: Message): boolean => /vote/i.test(type);
 
-export interface Source extends Pick<Json<'Recording'>, 'failures' | 'noMajority'> {
+/** An expectation of a scenario that was not met. */
+interface Failure {
+  readonly expectation: string;
+  readonly evidence: string;
+  readonly at: number;
+  /** The statechart that shows it. */
+  readonly machine?: string;
+}
+
+export interface Source {
+  readonly failures?: readonly Failure[];
+  /** Without a group, it is the majority of all brokers. */
+  readonly noMajority?: readonly { readonly from: number; readonly to: number; readonly group?: string }[];
   /** True if more data is to come. Otherwise it is a recording. */
   readonly isLive: boolean;
   readonly title: string;
