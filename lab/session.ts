@@ -35,6 +35,14 @@ function labEvents(lab: Lab, transitions: readonly Change[]): StoryEvent[] {
   );
 }
 
+const labFaults = (lab: Lab): Fault[] =>
+  lab.faults(lab.now()).map(({ kind, member, atMs, toMs }) => ({
+    kind,
+    on: [lab.names[member] ?? ''],
+    from: lab.epoch + atMs,
+    to: lab.epoch + toMs,
+  }));
+
 export function createSession(story: Story) {
   const [speed, setSpeed] = createSignal<Speed>('slow');
   /** The time of the simulation, in ms. */
@@ -95,18 +103,12 @@ export function createSession(story: Story) {
 
   function show(): void {
     const recording = recorder.recording('The lab');
-    const faultsNow = lab.faults(lab.now()).map(({ kind, member, atMs, toMs }) => ({
-      kind,
-      on: [lab.names[member] ?? ''],
-      from: lab.epoch + atMs,
-      to: lab.epoch + toMs,
-    }));
     batch(() => {
       showStage();
       setShownAt(lab.now());
       setTracks(tracksOf(recording));
       setMessages(recording.messages);
-      setFaults(faultsNow);
+      setFaults(labFaults(lab));
       setEvents(labEvents(lab, recording.transitions));
     });
   }

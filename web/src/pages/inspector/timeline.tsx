@@ -1,11 +1,12 @@
 // The timeline of the inspector: plays a recording, and steps from one transition to the next. A click picks an instant, the wheel zooms, and
 // dragging pans.
-import { createEffect, createMemo, createSignal, For, on, onCleanup, Show } from 'solid-js';
+import { createEffect, createMemo, createSignal, For, on, Show } from 'solid-js';
 import { useKeys } from '../../frame/keyboard.ts';
 import { shortDuration } from '../../parts/format.ts';
 import { type Election, electionsOf } from './election.ts';
 import { Lanes, type Range } from './lanes.tsx';
 import { Legend } from './legend.tsx';
+import { createPlayback } from './playback.ts';
 import type { Source } from './source.ts';
 import { momentsOf, nextMoment, previousMoment, type Stop } from './steps.ts';
 import type { Track } from './track.ts';
@@ -54,8 +55,6 @@ export function Timeline(props: {
   onPick: (instant: number | null) => void;
 }) {
   const [chosenRange, setChosenRange] = createSignal<Range | null>(null);
-  const [speed, setSpeed] = createSignal<number>(0.1);
-  const [isPlaying, setPlaying] = createSignal(false);
   const range = createMemo((): Range => {
     const [from, to] = props.source.span();
     const { windowMs } = props.source;
@@ -63,6 +62,7 @@ export function Timeline(props: {
   });
   const length = () => range()[1] - range()[0];
   const now = () => props.instant ?? props.source.span()[1];
+  const { speed, setSpeed, isPlaying, setPlaying } = createPlayback(props.source, now, props.onPick);
 
   /** Keeps the picked instant in view. The timeline of a live cluster stops moving until the user returns to live data. */
   createEffect(
@@ -111,26 +111,6 @@ export function Timeline(props: {
     setChosenRange(middle === null || windowMs === null ? null : [middle - windowMs / 2, middle + windowMs / 2]);
   }
 
-  let frame = 0;
-  let last = 0;
-  function play(time: number): void {
-    const elapsed = Math.min(100, Math.max(0, time - last));
-    last = time;
-    const next = now() + elapsed * speed();
-    if (next >= props.source.span()[1]) setPlaying(false);
-    props.onPick(Math.min(next, props.source.span()[1]));
-    if (isPlaying()) frame = requestAnimationFrame(play);
-  }
-  createEffect(
-    on(isPlaying, (playing) => {
-      cancelAnimationFrame(frame);
-      if (!playing) return;
-      if (now() >= props.source.span()[1]) props.onPick(props.source.span()[0]);
-      last = performance.now();
-      frame = requestAnimationFrame(play);
-    }),
-  );
-  onCleanup(() => cancelAnimationFrame(frame));
   useKeys({
     ArrowLeft: () => step('transition', false),
     ArrowRight: () => step('transition', true),
