@@ -10,11 +10,11 @@ import { now } from '../support/figures.ts';
 import { type Cost, costOf } from './cost.ts';
 import type { Place } from './stores.ts';
 
-/** @property drawn appears when the page has its hosts. */
+/** @property drawn appears when the page has its hosts, and their figures. */
 export const PAGES = [
-  { title: 'Overview', path: '/', drawn: '.cards .host' },
+  { title: 'Overview', path: '/', drawn: '.cards .host[data-old="false"]' },
   { title: 'Top', path: '/top', drawn: '.race .lane' },
-  { title: 'Hosts', path: '/hosts', drawn: '.cards .host, .heat-map, tbody tr' },
+  { title: 'Hosts', path: '/hosts', drawn: ':is(.cards .host, tbody tr)[data-old="false"]' },
 ] as const;
 
 type Page = (typeof PAGES)[number];

@@ -601,7 +601,11 @@ test('a range on a chart says what has changed, and its address opens the same a
   // The link in a notification opens this page, so it has the sentence of the alert.
   const explanation = { text: 'In its last minute, `hog` used 1 GiB more memory.', startMs: end - 29_000, endMs: end };
   const alert = { id: 'a', rule: 'host-offline', host: 'stepped', hostId: 'stepped', state: 'firing', ruleNow: null };
-  const json = { alerts: [{ ...alert, labels: {}, firedMs: end, explanation }], past: [], complete: true };
+  const json = {
+    alerts: [{ ...alert, labels: {}, silencedBy: [], firedMs: end, explanation }],
+    past: [],
+    complete: true,
+  };
   const silence = await withoutAlertStream(page);
   await page.route('**/api/v1/alerts', (route) => route.fulfill({ json }));
   await page.reload();
