@@ -24,7 +24,7 @@ export interface Selection {
   filterOf(host: HostId, records: ReadonlyMap<HostId, HostRecord>): HostFilter;
 }
 
-export interface HostFilter {
+interface HostFilter {
   /** Null if the rows have no wanted series. */
   ofRows(rows: HostRows | UnreadRows): HostRows | null;
   readonly ofRecord: RecordRows;
