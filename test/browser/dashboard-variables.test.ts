@@ -116,23 +116,18 @@ test('a dashboard opens with values that exist, in the places of its file, and a
   await page.setViewportSize({ width: 1360, height: 850 });
 });
 
-test('a choice loads the variables after it, a late list does not win, and the address has it all', async () => {
+test('a choice loads the variables after it, a list that is no longer wanted is given up, and the address has it all', async () => {
   await page.goto(`${cluster.url}/dashboards/Queues?var-queue=out+(eu)&from=now-6h&to=now`);
   await showsFigure('Sum', '2');
   assert.is(await query(page, 'window'), '21600');
-  let release = () => {};
-  const held = new Promise<void>((resolve) => {
-    release = resolve;
-  });
-  await page.route(/queue\/values.*pay/, (route) => held.then(() => route.continue()));
+  await page.route(/queue\/values.*pay/, () => {});
+  const givenUp = page.waitForEvent('requestfailed', (request) => /queue\/values.*pay/.test(request.url()));
   await press('team: mail');
   await option('pay');
   await press('team: pay');
   await option('shop');
   await showsFigure('Sum', '20');
-  const late = page.waitForEvent('requestfinished', (request) => request.url().includes('pay'));
-  release();
-  await late;
+  await givenUp;
   await shows('.dashboard-row h2', 'Queue carts');
   assert.equal([await query(page, 'var-team'), await query(page, 'var-queue')], ['shop', '$__all']);
   assert.equal(

@@ -10,9 +10,9 @@ export function claimsOfPage(): string[] {
   });
   probe.remove();
   const nothing = /^(?:no(?! broker)|none|nothing|nobody|there (?:is|are) no|all (?:is|are)|0 [a-z]+s)\b/i;
-  // A notice says what the page does not know. Controls, the manual, rules, statecharts and past elections do not describe the present.
+  // A notice or a warning reassures nobody. Controls, the manual, rules, statecharts and past elections do not describe the present.
   const noClaim =
-    '.notice, [role="alert"], .corner, button, label, option, article, .foot, .rule-words, .machine-chart, .election';
+    '.notice, .warning, [role="alert"], .corner, button, label, option, article, .foot, .rule-words, .machine-chart, .election';
   const claims = new Set<string>();
   for (const element of Array.from(document.querySelectorAll('#app *'))) {
     if (!element.checkVisibility({ visibilityProperty: true })) continue;

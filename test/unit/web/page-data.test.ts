@@ -9,7 +9,6 @@ import { searchHosts } from '../../../web/src/store/host-search.ts';
 import { sortHosts } from '../../../web/src/pages/hosts/choose-hosts.ts';
 import { leaderless } from '../../../web/src/parts/elections.ts';
 import { figuresOf } from '../../../web/src/pages/hosts/figures.ts';
-import { createLoader } from '../../../web/src/parts/loader.ts';
 import { ruleName } from '../../../web/src/parts/rule-name.ts';
 import type { Host } from '../../../web/src/store/host.ts';
 import { breakAtGaps, gapsIn, rowAt, silenceAt } from '../../../web/src/store/gaps.ts';
@@ -305,21 +304,6 @@ test('rows that came in datagrams are taken once, even if the newest one comes l
   assert.ok(repeats.has('web-1 cpu', 4));
   assert.ok(repeats.has('web-1 cpu', 5));
   assert.not.ok(repeats.has('web-1 cpu', 6));
-});
-
-test('a late answer does not bring back what was deleted', async () => {
-  const answers: ((silences: string[]) => void)[] = [];
-  const shown: string[][] = [];
-  const { load } = createLoader(
-    () => new Promise<string[]>((resolve) => answers.push(resolve)),
-    (list) => shown.push(list),
-  );
-  const [beforeDelete, afterDelete] = [load(), load()];
-  answers[1]?.([]);
-  await afterDelete;
-  answers[0]?.(['deleted']);
-  await beforeDelete;
-  assert.is(JSON.stringify(shown), '[[]]');
 });
 
 test.run();
