@@ -247,7 +247,7 @@ test('a page of an allowed origin reads with a token, and other pages learn what
     [url],
     [url, `${token}x`],
     [other],
-    [`http://127.0.0.1:${base}`],
+    [`http://127.0.0.1:${base + 10}`],
   );
   const [refused] = await outcomesAt(other, [url, token]);
   await page.close();
