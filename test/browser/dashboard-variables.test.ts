@@ -128,6 +128,7 @@ test('a choice loads the variables after it, a list that is no longer wanted is 
   await option('shop');
   await showsFigure('Sum', '20');
   await givenUp;
+  await page.unrouteAll({ behavior: 'ignoreErrors' });
   await shows('.dashboard-row h2', 'Queue carts');
   assert.equal([await query(page, 'var-team'), await query(page, 'var-queue')], ['shop', '$__all']);
   assert.equal(
