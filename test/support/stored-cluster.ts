@@ -98,10 +98,27 @@ function reconnectingLane(open: () => Lane): Lane {
   };
 }
 
+async function sendHistory(lane: Lane, fleet: ReturnType<typeof createFleet>, options: StoredClusterOptions) {
+  const { hosts, history, hostsWithHistory } = options;
+  const sent: Promise<void>[] = [];
+  const start = Math.floor(Date.now() / 1000) - history;
+  for (let from = start; from < start + history; from += HISTORY_ROWS) {
+    const rows = Math.min(HISTORY_ROWS, start + history - from);
+    const timestamps = Array.from({ length: rows }, (_, row) => (from + row) * 1000);
+    const isLast = from + HISTORY_ROWS >= start + history;
+    for (let host = 0; host < (isLast ? hosts : hostsWithHistory); host++) {
+      await lane.room();
+      sent.push(lane.send(fleet.report([host], timestamps)));
+    }
+  }
+  await Promise.all(sent);
+}
+
 export async function startStoredCluster(
   { url }: RedisDeployment,
-  { hosts: count, history, hostsWithHistory }: StoredClusterOptions,
+  options: StoredClusterOptions,
 ): Promise<StoredCluster> {
+  const { hosts: count, history } = options;
   const cluster = await startCluster(['--shards', '8', '--storage', url]);
   const clients = createMonitorClients();
   const fleet = createFleet(count, METRICS);
@@ -116,18 +133,7 @@ export async function startStoredCluster(
 
   const [first] = lanes;
   if (first === undefined) throw new Error('the cluster has no brokers');
-  const sent: Promise<void>[] = [];
-  const start = Math.floor(Date.now() / 1000) - history;
-  for (let from = start; from < start + history; from += HISTORY_ROWS) {
-    const rows = Math.min(HISTORY_ROWS, start + history - from);
-    const timestamps = Array.from({ length: rows }, (_, row) => (from + row) * 1000);
-    const isLast = from + HISTORY_ROWS >= start + history;
-    for (const [host] of hosts.slice(0, isLast ? count : hostsWithHistory).entries()) {
-      await first.room();
-      sent.push(first.send(fleet.report([host], timestamps)));
-    }
-  }
-  await Promise.all(sent);
+  await sendHistory(first, fleet, options);
   const load = startLoad(fleet, lanes, 'once a second');
 
   // A separate connection. It fails and reconnects together with those of the brokers.

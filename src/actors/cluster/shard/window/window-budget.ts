@@ -18,7 +18,7 @@ import { HOUR_MS, MINUTE_MS } from '../../../../core/base/text/units.ts';
 import type { Work } from '../../../../core/base/work.ts';
 import { Chunk, type ChunkOwner, SlabInUse } from './chunk.ts';
 import { SchemaIndex } from './schema-index.ts';
-import { createActiveReads } from '../active-reads.ts';
+import { type ActiveReads, createActiveReads } from '../active-reads.ts';
 
 const SLAB_BYTES = 4 * 1024 * 1024;
 /** The number of empty slabs to keep for reuse. */
@@ -156,15 +156,10 @@ class Tier {
 const packsWell = (chunk: Chunk, { usualRows }: Tier, time: Millis): boolean =>
   Math.max(filledRows(chunk), usualRows) >= USUAL_ROWS_MIN || Math.abs(time - chunk.time(0)) > FILL_MS;
 
-/** @param limit returns the limit in bytes. If the limit shrinks, chunks are evicted as new rows arrive. */
-export function createWindowBudget(limit: () => number, slabSize = SLAB_BYTES): WindowBudget {
-  const activeReads = createActiveReads();
-  const [plain, packed] = [new Tier(), new Tier()];
+/** Allocates the slabs of both tiers, and reuses empty ones. */
+function createSlabs(slabSize: number, activeReads: ActiveReads) {
   let slabBytes = 0;
   const spare: SlabInUse[] = [];
-  const schemas = new ChunkSchemas();
-  const freeNumbers: number[] = [];
-  let numbers = 0;
 
   function slabFor(tier: Tier, length: number): SlabInUse {
     if (tier.newest?.hasRoom(length)) return tier.newest;
@@ -187,6 +182,18 @@ export function createWindowBudget(limit: () => number, slabSize = SLAB_BYTES): 
       if (spare.length < SPARE_SLABS && slab.memory.byteLength === slabSize) spare.push(slab);
     });
   }
+
+  return { slabFor, leaveSlab, slabBytes: () => slabBytes };
+}
+
+/** @param limit returns the limit in bytes. If the limit shrinks, chunks are evicted as new rows arrive. */
+export function createWindowBudget(limit: () => number, slabSize = SLAB_BYTES): WindowBudget {
+  const activeReads = createActiveReads();
+  const [plain, packed] = [new Tier(), new Tier()];
+  const { slabFor, leaveSlab, slabBytes } = createSlabs(slabSize, activeReads);
+  const schemas = new ChunkSchemas();
+  const freeNumbers: number[] = [];
+  let numbers = 0;
 
   const tierOf = (chunk: Chunk): Tier => (chunk.isPacked ? packed : plain);
 
@@ -223,7 +230,10 @@ export function createWindowBudget(limit: () => number, slabSize = SLAB_BYTES): 
   function makeRoom(newest: Chunk, time: Millis): void {
     const limitBytes = limit();
     let toPack = mayPack() ? PACK_BYTES_MAX : 0;
-    while (plain.bytes + packed.bytes + schemas.bytes > limitBytes || slabBytes > limitBytes + SLACK_SLABS * slabSize) {
+    while (
+      plain.bytes + packed.bytes + schemas.bytes > limitBytes ||
+      slabBytes() > limitBytes + SLACK_SLABS * slabSize
+    ) {
       const next = plain.oldest ?? newest;
       const oldest = packed.oldest ?? next;
       if (oldest === newest) return;
