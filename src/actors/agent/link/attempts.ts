@@ -12,8 +12,8 @@ export interface Attempts {
   /** True until a broker has accepted the first session. */
   isNew(): boolean;
   failed(address: string, reason: string, error?: VedetteError): void;
-  /** The session is over, for any reason. */
-  ended(address: string, wasAccepted: boolean): void;
+  /** The session is over, for any reason. @returns true if it was accepted, and the agent has left it without an error. */
+  ended(address: string, wasAccepted: boolean): boolean;
   /** True if rows were acknowledged since the last call. @param ackedRows the number of all such rows so far. */
   hasWorked(ackedRows: number): boolean;
   /** @returns false if the agent must ignore the redirect. */
@@ -56,7 +56,9 @@ export function createAttempts(clock: Clock): Attempts {
     },
     ended(address, wasAccepted) {
       if (!wasAccepted && address === movedTo) movesFailedAt.set(address, clock.monotonic());
-      if (!failures.has(address)) failures.set(address, 'no answer');
+      if (failures.has(address)) return false;
+      failures.set(address, 'no answer');
+      return wasAccepted;
     },
     hasWorked(ackedRows) {
       const hasWorked = ackedRows > ackedBefore;

@@ -223,7 +223,7 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
   function disconnect(): void {
     const ended = session;
     session = null;
-    if (ended !== null) attempts.ended(ended.address, ended.accepted);
+    if (ended !== null && attempts.ended(ended.address, ended.accepted)) candidates.fellSilent();
     ended?.subscription.unsubscribe();
     ended?.wire.outbox.complete();
   }

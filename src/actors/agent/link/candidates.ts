@@ -3,38 +3,44 @@
 export interface Candidates {
   /** The next address to try, in turn. */
   next(): string;
-  /** Makes `next` return this address once, out of turn. */
+  /** Makes `next` return this address once, out of turn. If it fails, the agent returns to the broker that it has now. */
   prefer(address: string): void;
-  /** Sets the members of the cluster. The other seeds stay in the list, after the members. */
+  /**
+   * The broker has fallen silent, and perhaps its whole zone. If the agent knows it only by a seed address, the next seed may be in that
+   * zone, too. So the member that the broker has named first is tried once, out of turn.
+   */
+  fellSilent(): void;
+  /** Sets the members of the cluster, in the order in which to try them. The other seeds stay in the list, after the members. */
   learn(addresses: readonly string[]): void;
   readonly count: number;
 }
 
 /** @param seeds at least one. @param start the index of the first address, so that agents start with different brokers. */
 export function createCandidates(seeds: readonly string[], start: number): Candidates {
+  let members: readonly string[] = [];
   let addresses = [...seeds];
   let nextIndex = start % addresses.length;
   let preferred: string | null = null;
+  /** The address that was tried last. */
+  let current = '';
   return {
     next() {
-      if (preferred !== null) {
-        const address = preferred;
-        preferred = null;
-        return address;
-      }
-      const address = addresses[nextIndex % addresses.length] ?? '';
-      nextIndex = (nextIndex + 1) % addresses.length;
-      return address;
+      current = preferred ?? addresses[nextIndex] ?? '';
+      if (preferred === null) nextIndex = (nextIndex + 1) % addresses.length;
+      preferred = null;
+      return current;
     },
     prefer(address) {
       preferred = address;
+      nextIndex = Math.max(0, addresses.indexOf(current));
     },
-    learn(members) {
-      const current = addresses[(nextIndex + addresses.length - 1) % addresses.length];
+    fellSilent() {
+      if (!members.includes(current)) preferred ??= members[0] ?? null;
+    },
+    learn(named) {
+      members = named;
       addresses = [...new Set([...members, ...seeds])];
-      // Continue after the broker that was tried last.
-      const currentIndex = current === undefined ? -1 : addresses.indexOf(current);
-      nextIndex = (currentIndex + 1) % addresses.length;
+      nextIndex = (addresses.indexOf(current) + 1) % addresses.length;
     },
     get count() {
       return addresses.length;

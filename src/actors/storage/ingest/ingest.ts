@@ -16,6 +16,7 @@ import type { RowQueue } from './row-queue.ts';
 import { recordsBytes } from '../../cluster/shard/rows-codec.ts';
 import type { SchemaCache } from '../../cluster/shard/schemas.ts';
 import type { LogAgent } from './agent-questions.ts';
+import { fallbackOrder } from './fallback-order.ts';
 import { createGatherer, type Gatherer, lossesOf } from './gatherer.ts';
 import {
   type ReceivedHeartbeat,
@@ -144,7 +145,7 @@ export function createIngest(ports: IngestPorts): Ingest {
         machineId: `${directory.self}/session/${++lastSessionNumber}`,
         ...{ call, context, router },
         sessions: () => sessions.size,
-        brokers: () => directory.brokers.map(({ grpcAddress }) => grpcAddress).filter((address) => address !== ''),
+        brokers: fallbackOrder.bind(null, directory, lastSessionNumber),
         shardOf: (host) => directory.shardOf(host),
         beat: (beat) => {
           if (isProtocolForwarder(beat)) forwarders.add(session);

@@ -71,7 +71,7 @@ export interface ReportSessionPorts extends Pick<SchemaOfferPorts, 'directory' |
   readonly clock: Clock;
   readonly inspector: Inspector;
   readonly config: () => ClusterConfig;
-  /** The gRPC addresses of all brokers. */
+  /** The gRPC addresses of all brokers, in the order in which the agent should try them. */
   readonly brokers: () => string[];
   /** Called for each host in a heartbeat. A Hello that names a host counts as a heartbeat. */
   readonly beat: (beat: ReceivedHeartbeat) => void;
