@@ -1,5 +1,28 @@
 // The type of scenarios that are written in TypeScript. Generated from the format: UPDATE=1 npm test -- scenario-format
-export type Duration = `${number}${'ms' | 's' | 'm' | 'h' | 'd'}`;
+type Span = `${number}${'ms' | 's' | 'm' | 'h' | 'd'}`;
+/** Such as 500ms or 1m30s. */
+export type Duration = Span | `${Span}${Span}` | `${Span}${Span}${Span}`;
+/** Such as 80 % or 4 GiB. */
+export type Amount = `${number}${'' | ' '}${'%' | 'KiB' | 'MiB' | 'GiB' | 'TiB'}`;
+export type Target =
+  | 'leader'
+  | 'each:broker'
+  | 'each:pair'
+  | 'each:zone'
+  | 'follower'
+  | 'random'
+  | 'minority'
+  | 'majority'
+  | 'dashboard'
+  | 'redis'
+  | 'receiver'
+  | 'redis:primary'
+  | `broker-${number}`
+  | `shard:${number}/leader`
+  | `zone:${string}`
+  | `agent:host-${number}`;
+/** Such as broker-1->broker-2. */
+export type Link = `${Target}${'->' | '<->' | ' -> ' | ' <-> '}${Target}`;
 
 /** The fields that every step has. */
 export interface CommonFields {
@@ -27,31 +50,38 @@ export type Step = CommonFields &
     | {
         readonly fault: 'crash';
         /** The brokers, agents or other parts that it affects */
-        readonly target: string | readonly string[];
+        readonly target: Target | readonly Target[];
+        /** With `alerts-told`: the alert that must tell of this outage, as RULE/HOST */
+        readonly raises?: string;
+      }
+    | {
+        readonly fault: 'power-off';
+        /** The brokers, agents or other parts that it affects */
+        readonly target: Target | readonly Target[];
         /** With `alerts-told`: the alert that must tell of this outage, as RULE/HOST */
         readonly raises?: string;
       }
     | {
         readonly fault: 'stop';
         /** The brokers, agents or other parts that it affects */
-        readonly target: string | readonly string[];
+        readonly target: Target | readonly Target[];
         /** With `alerts-told`: the alert that must tell of this outage, as RULE/HOST */
         readonly raises?: string;
       }
     | {
         readonly fault: 'restart';
         /** The brokers, agents or other parts that it affects */
-        readonly target: string | readonly string[];
+        readonly target: Target | readonly Target[];
       }
     | {
         readonly fault: 'pause';
         /** The brokers, agents or other parts that it affects */
-        readonly target: string | readonly string[];
+        readonly target: Target | readonly Target[];
       }
     | {
         readonly fault: 'starve';
         /** The brokers, agents or other parts that it affects */
-        readonly target: string | readonly string[];
+        readonly target: Target | readonly Target[];
         /** The mean time for which the process stands still */
         readonly stall?: Duration;
         /** The time for which it runs between two stalls */
@@ -60,16 +90,16 @@ export type Step = CommonFields &
     | {
         readonly fault: 'wipe';
         /** The brokers, agents or other parts that it affects */
-        readonly target: string | readonly string[];
+        readonly target: Target | readonly Target[];
       }
     | {
         readonly fault: 'old-copy';
         /** The brokers, agents or other parts that it affects */
-        readonly target: string | readonly string[];
+        readonly target: Target | readonly Target[];
       }
     | {
         readonly fault: 'partition';
-        readonly groups: readonly (readonly string[])[];
+        readonly groups: readonly (readonly Target[])[];
         readonly direction?: 'both' | 'in' | 'out';
         /** With `alerts-told`: the alert that must tell of this outage, as RULE/HOST */
         readonly raises?: string;
@@ -77,13 +107,13 @@ export type Step = CommonFields &
     | {
         readonly fault: 'isolate';
         /** The brokers, agents or other parts that it affects */
-        readonly target: string | readonly string[];
+        readonly target: Target | readonly Target[];
         readonly direction?: 'both' | 'in' | 'out';
       }
     | {
         readonly fault: 'network';
         /** broker-1->broker-2, or broker-1<->broker-2 */
-        readonly target: string;
+        readonly target: Link;
         /** The chance that a packet is lost, and sent again later */
         readonly loss?: number;
         /** Between brokers: the chance that a message of Raft arrives twice */
@@ -100,7 +130,7 @@ export type Step = CommonFields &
     | {
         readonly fault: 'disk';
         /** The brokers, agents or other parts that it affects */
-        readonly target: string | readonly string[];
+        readonly target: Target | readonly Target[];
         readonly kind: 'slow' | 'full' | 'fsync-error' | 'torn-write' | 'corrupt' | 'hang';
         /** With `slow`: the additional time of each operation */
         readonly delay?: Duration;
@@ -108,7 +138,7 @@ export type Step = CommonFields &
     | {
         readonly fault: 'clock';
         /** The brokers, agents or other parts that it affects */
-        readonly target: string | readonly string[];
+        readonly target: Target | readonly Target[];
         /** The error of the wall clock while the fault lasts */
         readonly skew?: Duration;
         /** Moves the wall clock permanently */
@@ -119,13 +149,13 @@ export type Step = CommonFields &
     | {
         readonly fault: 'metric';
         /** The brokers, agents or other parts that it affects */
-        readonly target: string | readonly string[];
+        readonly target: Target | readonly Target[];
         /** Such as system.cpu.utilization */
         readonly metric: string;
         /** The value that the agent reports */
-        readonly value: number | Duration;
+        readonly value: number | Amount;
         /** The value after the time in `for`; it changes steadily */
-        readonly to?: number | Duration;
+        readonly to?: number | Amount;
         /** With `alerts-told`: the alert that must tell of this outage, as RULE/HOST */
         readonly raises?: string;
       }
@@ -134,9 +164,9 @@ export type Step = CommonFields &
         /** Such as pg_up{instance=db-1,job=postgres} */
         readonly metric: string;
         /** The value that is sent by remote write */
-        readonly value: number | Duration;
+        readonly value: number | Amount;
         /** The value after the time in `for`; it changes steadily */
-        readonly to?: number | Duration;
+        readonly to?: number | Amount;
         /** With `alerts-told`: the alert that must tell of this outage, as RULE/HOST */
         readonly raises?: string;
       }
@@ -150,7 +180,7 @@ export type Step = CommonFields &
     | {
         readonly fault: 'acknowledge';
         /** The agents of the hosts; default: all alerts */
-        readonly target?: string | readonly string[];
+        readonly target?: Target | readonly Target[];
         /** The rule whose alert about the host is acknowledged */
         readonly rule: string;
       }
@@ -167,14 +197,14 @@ export type Step = CommonFields &
         readonly check: string;
         readonly kind: 'down' | 'unreachable' | 'error' | 'slow' | 'expiring';
         /** The agents that see it; default: all */
-        readonly target?: string | readonly string[];
+        readonly target?: Target | readonly Target[];
         /** With `alerts-told`: the alert that must tell of this outage, as RULE/HOST */
         readonly raises?: string;
       }
     | {
         readonly fault: 'redis';
         /** redis or redis:primary; redis is the default */
-        readonly target?: string | readonly string[];
+        readonly target?: Target | readonly Target[];
         readonly kind: 'down' | 'slow' | 'failover' | 'full' | 'read-only' | 'empty' | 'pause';
       }
     | {
@@ -195,7 +225,7 @@ export type Step = CommonFields &
         /** With `queries`: the time range of each query */
         readonly range?: Duration;
         /** The brokers that are asked, or whose shards get the rows; the agent whose host is cloned, or whose shard gets the rows */
-        readonly target?: string | readonly string[];
+        readonly target?: Target | readonly Target[];
       }
     | {
         readonly fault: 'subscriber';
@@ -206,7 +236,7 @@ export type Step = CommonFields &
     | {
         readonly fault: 'memory';
         /** The brokers, agents or other parts that it affects */
-        readonly target: string | readonly string[];
+        readonly target: Target | readonly Target[];
         /** The memory that is left to the process */
         readonly bytes: number;
       }
@@ -225,7 +255,7 @@ export type Step = CommonFields &
     | {
         readonly fault: 'membership';
         /** The brokers, agents or other parts that it affects */
-        readonly target: string | readonly string[];
+        readonly target: Target | readonly Target[];
         readonly kind: 'add' | 'remove' | 'transfer';
       }
   );
@@ -393,7 +423,7 @@ export interface Scenario {
   /** The failure that this scenario shows */
   readonly name: string;
   /** The seed of all random numbers in the simulator */
-  readonly seed?: string;
+  readonly seed?: string | number;
   readonly cluster?: {
     readonly brokers?: number;
     readonly shards?: 1 | 2 | 4 | 8 | 16 | 32 | 64;
@@ -441,7 +471,30 @@ export interface Scenario {
   /** Files and folders as for vedette alerts apply */
   readonly apply?: string | readonly string[];
   /** Alert rules by name, as in /api/v1/alerts/rules */
-  readonly rules?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
+  readonly rules?: Readonly<
+    Record<
+      string,
+      {
+        readonly fn?:
+          | 'avg'
+          | 'min'
+          | 'max'
+          | 'sum'
+          | 'count'
+          | 'first'
+          | 'last'
+          | 'stddev'
+          | 'rate'
+          | 'increase'
+          | 'p50'
+          | 'p75'
+          | 'p90'
+          | 'p95'
+          | 'p99'
+          | 'p999';
+      } & Readonly<Record<string, unknown>>
+    >
+  >;
   /** Receivers by name, with match, after, repeat, during, rotation and alertmanager */
   readonly receivers?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   /** By name, as in /api/v1/alerts/routes */

@@ -1,63 +1,41 @@
 // `vedette scenario run`: loads and runs scenario files. A file with a `version` is a run of Raft groups that `fuzz` has saved.
-import { existsSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { createRecorder } from '../../src/actors/base/inspector/recorder.ts';
-import type { Recording } from '../../src/actors/base/inspector/recording.ts';
-import { encodeRecording } from '../../src/actors/base/inspector/recording-file.ts';
 import type { RuleFile } from '../../src/actors/features/provisioning/rule-file.ts';
 import { readUserFile } from '../../src/actors/base/stores/user-file.ts';
 import { readDocuments } from '../../src/actors/base/stores/yaml-documents.ts';
 import { orError } from '../../src/core/base/fields.ts';
 import { describeFileError, invalidArgument, VedetteError } from '../../src/core/base/errors.ts';
-import { printableLines, printableValue } from '../../src/core/base/text/printable.ts';
+import { printableLines } from '../../src/core/base/text/printable.ts';
 import { hideSecrets } from '../../src/core/base/net/secrets.ts';
-import { shellWord } from '../../src/core/host/services/shell.ts';
+import { casesOf } from './batch/cases.ts';
+import { type BatchOptions, caseOf, type Loaded, runBatches, type RunLive, tell } from './batch/run-batches.ts';
 import { FieldError, pathText } from './fields.ts';
 import { withoutSecrets, withRuleFile } from './format/apply.ts';
 import { planText } from './format/plan.ts';
 import { readScenario, type Scenario, scenario } from './format/scenario.ts';
-import { isWorldBug, type WorldBug, worldBugs } from './lives/planted.ts';
-import { matchRecording } from './run/match-recording.ts';
-import { junitXml, reportText, type Suite, type Verdict } from './run/report.ts';
-import type { PlantedBug } from './sim/planted.ts';
-import { planText as raftPlanText, replay, replayText } from './sim/replay.ts';
+import { isWorldBug } from './lives/planted.ts';
+import { planText as raftPlanText } from './sim/replay.ts';
 import { parseSeeds } from './sim/report.ts';
-import { parseScenario, type SimScenario } from './sim/scenario-file.ts';
-import { checkSimulated, simulate } from './world/simulate.ts';
+import { parseScenario } from './sim/scenario-file.ts';
+import { checkSimulated } from './world/simulate.ts';
 import { readYaml } from './yaml-file.ts';
 
 /** The reader of `vedette alerts apply`. */
 type ReadRuleFiles = (paths: readonly string[], recordEveryMs: undefined, prepare: RuleFile['prepare']) => RuleFile;
 
-export interface RunFilesOptions {
+export interface RunFilesOptions extends BatchOptions {
   readonly readRuleFiles: ReadRuleFiles;
   readonly filesIn: (folder: string, endings: readonly string[]) => string[];
-  /** `1..20` runs each file with these seeds. */
-  readonly seeds?: string | undefined;
   /** Replaces the seed of the files. */
   readonly seed?: string | undefined;
-  /** A known bug to plant in the runs of Raft groups (sim/planted.ts), or in simulated scenarios (lives/planted.ts). */
-  readonly bug: PlantedBug | WorldBug | null;
-  /** The file for the report as JSON. */
-  readonly report: string | undefined;
-  readonly junit?: string | undefined;
-  /** The file for a recording of the run. */
-  readonly record?: string | undefined;
+  /** Runs only this choice for a target such as `each:pair`. */
+  readonly case?: string | undefined;
   readonly isDryRun: boolean;
-  readonly mode: 'sim' | 'live';
-  /** With `live`: addresses of the dashboard of a running cluster. */
-  readonly attach?: string | undefined;
-  readonly json: boolean;
 }
 
-type Loaded =
-  | { readonly kind: 'scenario'; readonly file: string; readonly scenario: Scenario }
-  | { readonly kind: 'raft'; readonly file: string; readonly scenario: SimScenario };
-
 const SEEDS_MAX = 10_000;
-
-const tell = (line: string): void => void process.stderr.write(`${printableLines(line)}\n`);
 
 const isModule = (file: string): boolean => /\.[cm]?[jt]s$/.test(file);
 
@@ -115,11 +93,21 @@ function withSeed(entry: Loaded, seed: string): Loaded {
   return { ...entry, scenario: { ...entry.scenario, options: { ...entry.scenario.options, seed } } };
 }
 
-function runsOf(entry: Loaded, { seed, seeds }: RunFilesOptions): Loaded[] {
+function withSeeds(entry: Loaded, { seed, seeds }: RunFilesOptions): Loaded[] {
   if (seeds === undefined) return [seed === undefined ? entry : withSeed(entry, seed)];
   const { first, last } = parseSeeds(seeds);
   if (last - first >= SEEDS_MAX) throw invalidArgument('seeds', `--seeds ${seeds} must be at most ${SEEDS_MAX} seeds`);
   return Array.from({ length: last - first + 1 }, (_, at) => withSeed(entry, String(first + at)));
+}
+
+/** @param name the case to keep; default: all. */
+function withCases(entry: Loaded, name: string | undefined): Loaded[] {
+  const all = entry.kind === 'raft' ? [entry] : casesOf(entry.scenario).map((scenario) => ({ ...entry, scenario }));
+  const found = all.filter((one) => name === undefined || caseOf(one) === name);
+  if (found.length > 0) return found;
+  const names = all.flatMap((one) => caseOf(one) ?? []);
+  const hint = names.length === 0 ? 'it has no target such as each:broker' : `its cases are ${names.join(' ')}`;
+  throw invalidArgument('case', `--case ${name} is not a case of ${entry.file}: ${hint}`);
 }
 
 /** A scenario with a syntax error must not be skipped, and another module must not run. So for those, the text decides. */
@@ -141,130 +129,62 @@ function scenariosAt(path: string, { filesIn }: RunFilesOptions): string[] {
   return found;
 }
 
-function repeatCommand(file: string, seed: string, { mode, attach, bug }: RunFilesOptions): string {
-  // A file may have any text as its seed, but the flag takes only numbers.
-  const flags = { seed: /^\d+$/.test(seed) && seed, mode: mode === 'live' && mode, attach, bug, record: 'run.vrec' };
-  const words = Object.entries(flags).flatMap(([name, value]) => (value ? [`--${name}`, value] : []));
-  return `npx vedette scenario run ${[file, ...words].map(shellWord).join(' ')}`;
-}
-
-const colors = { green: 32, red: 31 } as const;
-const paint = (text: string, color: keyof typeof colors): string =>
-  process.stdout.isTTY === true && !process.env['NO_COLOR'] ? `\u001b[${colors[color]}m${text}\u001b[0m` : text;
-
 /**
  * @returns the exit code. @throws VedetteError INVALID_ARGUMENT for a wrong file or option, before anything runs; other codes if a cluster
  * does not start or a run is interrupted.
  */
 export async function runFiles(files: readonly string[], options: RunFilesOptions): Promise<number> {
-  const { bug, isDryRun, json: isJson } = options;
+  const { bug } = options;
   if (files.length === 0)
     throw invalidArgument('words', 'vedette scenario run needs a file: vedette scenario run FILE');
   const loaded: Loaded[] = [];
   for (const file of files.flatMap((path) => scenariosAt(path, options)))
     loaded.push(await load(file, options.readRuleFiles));
-  const runs = loaded.flatMap((entry) => runsOf(entry, options));
-  const raftBug = bug === null || isWorldBug(bug) ? null : bug;
-  const planted = bug !== null && isWorldBug(bug) ? worldBugs[bug] : undefined;
   const other = loaded.find(({ kind }) => kind !== 'raft');
-  if (raftBug !== null && other !== undefined)
+  if (bug !== null && !isWorldBug(bug) && other !== undefined)
     throw invalidArgument(
       'bug',
       `--bug ${bug} is for runs of Raft groups, which fuzz has saved; ${other.file} is a scenario`,
     );
-  if (planted !== undefined && (options.mode === 'live' || loaded.some(({ kind }) => kind === 'raft')))
+  if (bug !== null && isWorldBug(bug) && (options.mode === 'live' || loaded.some(({ kind }) => kind === 'raft')))
     throw invalidArgument('bug', `--bug ${bug} is for scenarios in simulated time`);
-  if (isDryRun) {
-    console.log(
-      (options.seeds === undefined ? runs : loaded)
-        .map((entry) => (entry.kind === 'raft' ? raftPlanText(entry.scenario) : planText(entry.scenario)))
-        .map(printableLines)
-        .join('\n\n'),
+  if (options.isDryRun) {
+    const planned = options.seeds === undefined ? loaded.flatMap((entry) => withSeeds(entry, options)) : loaded;
+    const plans = planned.map((entry) =>
+      entry.kind === 'raft' ? raftPlanText(entry.scenario) : planText(entry.scenario),
     );
+    console.log(plans.map(printableLines).join('\n\n'));
     return 0;
   }
-  const { record } = options;
-  if (record !== undefined && runs.length > 1)
-    throw invalidArgument('record', `--record keeps one run: give one file and one seed, not ${runs.length} runs`);
-  let liveRecording: Recording | undefined;
-  const keep = (recording: Recording) => (liveRecording = recording);
   const isLive = options.mode === 'live';
   for (const entry of loaded) if (!isLive && entry.kind === 'scenario') checkSimulated(entry.scenario, entry.file);
-  const recorder = record === undefined || isLive ? undefined : createRecorder();
-  const live = isLive ? await prepareLive(loaded, options.attach, record === undefined ? undefined : keep) : null;
-  const reports: { readonly verdict: Verdict; readonly file: string; readonly repeat: string | undefined }[] = [];
-  const suites: Suite[] = [];
-  const repeats: string[] = [];
-  const save = (recording?: Recording) => record && recording && writeFileSync(record, encodeRecording(recording));
-
-  async function run({ kind, scenario }: Loaded) {
-    if (kind === 'scenario') {
-      const report = await (live === null ? simulate(scenario, { recorder, ...planted }) : live.run(scenario));
-      const recording = recorder?.recording(scenario.name) ?? liveRecording;
-      save(recording && matchRecording(recording, report));
-      return { report, suite: report, text: reportText(printableValue(report, printableLines), paint) };
-    }
-    const report = replay(scenario, raftBug, recorder);
-    const rules = {
-      expectation: 'the rules of Raft',
-      isMet: report.verdict === 'passed',
-      evidence: replayText(report),
-    };
-    const recording = recorder?.recording(scenario.name);
-    save(recording && { ...recording, failures: report.verdict === 'failed' ? [{ ...rules, at: recording.to }] : [] });
-    return { report, suite: { faults: [], expectations: [rules], lastedMs: 0 }, text: printableLines(rules.evidence) };
-  }
-
-  for (const [at, entry] of runs.entries()) {
-    const { file } = entry;
-    const seed = String(entry.kind === 'raft' ? entry.scenario.options.seed : entry.scenario.seed);
-    if (runs.length > 1) tell(`[${at + 1}/${runs.length}] ${file}, seed ${seed}`);
-    const { report, suite, text } = await run(entry);
-    const repeat = report.verdict === 'passed' ? undefined : repeatCommand(file, seed, options);
-    if (repeat !== undefined) repeats.push(repeat);
-    if (!isJson && (repeat || options.seeds === undefined)) console.log(runs.length > 1 ? `${text}\n` : text);
-    reports.push({ ...report, file, repeat });
-    const name = options.seeds === undefined ? entry.scenario.name : `${entry.scenario.name} (seed ${seed})`;
-    suites.push({ file, report: { ...suite, name } });
-  }
-  if (!isJson && (runs.length > 1 || options.seeds))
-    console.log(`${runs.length - repeats.length} of ${runs.length} runs passed`);
-  if (!isJson && record === undefined)
-    for (const repeat of repeats) console.log(printableLines(`to repeat: ${repeat}`));
-  if (!isJson && record !== undefined)
-    console.log(printableLines(`to replay: npx vedette inspect ${shellWord(record)}`));
-  const text = JSON.stringify(reports.length === 1 ? reports[0] : reports);
-  if (isJson) console.log(printableLines(text));
-  if (options.report !== undefined) writeFileSync(options.report, `${text}\n`);
-  if (options.junit !== undefined) writeFileSync(options.junit, junitXml(suites));
-  return exitCodeOf(reports);
+  const live = isLive ? await prepareLive(loaded, options.attach) : null;
+  const batches = (live?.loaded ?? loaded)
+    .flatMap((entry) => withSeeds(entry, options))
+    .map((entry) => withCases(entry, options.case));
+  const runs = batches.flat().length;
+  if (options.record !== undefined && runs > 1)
+    throw invalidArgument('record', `--record keeps one run: give one file, one seed and one --case, not ${runs} runs`);
+  return runBatches(batches, options, live?.run ?? null);
 }
 
 /**
  * Imports the code for live runs only now, because gRPC takes a while to load. @throws VedetteError INVALID_ARGUMENT if a file cannot run
  * on real processes, or on the cluster of `--attach`.
  */
-async function prepareLive(
-  loaded: readonly Loaded[],
-  addresses: string | undefined,
-  recorded: ((recording: Recording) => void) | undefined,
-) {
+async function prepareLive(given: readonly Loaded[], addresses: string | undefined) {
   const { checkAttached, checkLive, findDashboard, runLive } = await import('./live/run-live.ts');
   const { untilInterrupted } = await import('./live/interruption.ts');
-  for (const entry of loaded) {
+  const loaded = given.map((entry) => {
     if (entry.kind === 'raft')
       throw invalidArgument('mode', `${entry.file}: a run of Raft groups has no processes; leave out --mode live`);
     checkLive(entry.scenario, entry.file, addresses === undefined);
-  }
+    return { ...entry };
+  });
   const attach = addresses === undefined ? null : await findDashboard(addresses.split(','));
-  for (const entry of loaded)
-    if (attach !== null && entry.kind === 'scenario') await checkAttached(attach, entry.scenario);
+  if (attach !== null) for (const entry of loaded) entry.scenario = await checkAttached(attach, entry.scenario);
   const interrupted = untilInterrupted();
   void interrupted.then(() => tell('healing and stopping everything …'));
-  return { run: (next: Scenario) => runLive(next, attach, { interrupted, tell, recorded }) };
-}
-
-function exitCodeOf(reports: readonly { readonly verdict: Verdict }[]): number {
-  if (reports.some(({ verdict }) => verdict === 'failed')) return 3;
-  return reports.some(({ verdict }) => verdict === 'invalid') ? 1 : 0;
+  const run: RunLive = (next, recorded) => runLive(next, attach, { interrupted, tell, recorded });
+  return { loaded, run };
 }

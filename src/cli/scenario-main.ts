@@ -9,6 +9,7 @@ import { errorText } from '../actors/base/stores/error-text.ts';
 import { didYouMean } from '../core/base/text/did-you-mean.ts';
 import { describeFileError, hasCode, invalidArgument } from '../core/base/errors.ts';
 import { printableLines } from '../core/base/text/printable.ts';
+import { parseCount } from '../core/base/text/units.ts';
 import { scenarioSchema } from '../../scenarios/engine/format/scenario.ts';
 import { type WorldBug, worldBugs } from '../../scenarios/engine/lives/planted.ts';
 import { runFiles } from '../../scenarios/engine/run-files.ts';
@@ -27,6 +28,7 @@ const { values, positionals } = parseArgs({
     world: { type: 'boolean', default: false },
     bug: { type: 'string' },
     seed: { type: 'string' },
+    case: { type: 'string' },
     mode: { type: 'string', default: 'sim' },
     attach: { type: 'string' },
     report: { type: 'string' },
@@ -84,6 +86,7 @@ try {
         : await runFiles(files, {
             ...values,
             mode: values.mode === 'live' ? 'live' : 'sim',
+            jobs: parseCount(values.jobs, 'jobs', 1, 256),
             isDryRun: values['dry-run'],
             bug,
             report,

@@ -8,13 +8,13 @@ import { SUMMARIES } from './summaries.ts';
 
 const FUZZ: Flags = {
   world: { help: 'fuzz: random lives of the whole product, instead of Raft groups' },
-  jobs: { value: 'N', help: 'fuzz: number of parallel runs (default: one per core)' },
   out: { value: 'DIR', help: 'fuzz: directory for the smallest failing run of each seed (default scenario-failures)' },
   'shrink-runs': { value: 'N', help: 'fuzz: maximum number of runs to make a failure smaller (default 400)' },
 };
 const RUN: Flags = {
   record: { value: 'FILE', help: 'run: record the run for vedette inspect' },
   seed: { value: 'N', help: 'run: replaces the seed in the file' },
+  case: { value: 'NAME', help: 'run: only this case of a target such as each:pair, as the table names it' },
   'dry-run': { help: 'run: print the steps, but do not run them' },
   junit: { value: 'FILE', help: 'run: write the result as JUnit XML' },
   attach: {
@@ -24,6 +24,7 @@ const RUN: Flags = {
 };
 const BOTH: Flags = {
   seeds: { value: 'A..B', help: 'run: run each scenario with these seeds; fuzz: seeds to run (default 1..1000)' },
+  jobs: { value: 'N', help: 'number of simulated runs in parallel (default: one per core)' },
   bug: { value: 'NAME', help: 'add a known bug, which the run should find' },
   report: { value: 'FILE', help: 'write the result as JSON' },
   json: { help: 'print one line of JSON' },

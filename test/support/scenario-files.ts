@@ -1,6 +1,7 @@
 // The scenarios in scenarios/, for tests. CI runs them all: scenario-library.test.ts the quick ones, and long-scenarios.test.ts the others.
 import { readdirSync } from 'node:fs';
 import * as assert from 'uvu/assert';
+import { casesOf } from '../../scenarios/engine/batch/cases.ts';
 import { loadScenario } from '../../scenarios/engine/run-files.ts';
 import type { Scenario } from '../../scenarios/engine/format/scenario.ts';
 import { reportText } from '../../scenarios/engine/run/report.ts';
@@ -28,11 +29,13 @@ export function scenarioFiles(): Promise<ScenarioFile[]> {
 }
 
 export async function assertPasses(scenario: Scenario): Promise<void> {
-  const report = await simulate(scenario);
-  assert.is(
-    report.verdict,
-    'passed',
-    reportText(report, (text) => text),
-  );
-  assert.ok(report.expectations.length > 0, 'it expects something');
+  for (const one of casesOf(scenario)) {
+    const report = await simulate(one);
+    assert.is(
+      report.verdict,
+      'passed',
+      reportText(report, (text) => text),
+    );
+    assert.ok(report.expectations.length > 0, 'it expects something');
+  }
 }

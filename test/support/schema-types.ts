@@ -1,9 +1,28 @@
 // Writes a JSON schema as TypeScript types, for scenarios that are written in TypeScript. It supports only what the scenario schema uses.
-import type { Schema } from '../../scenarios/engine/fields.ts';
+import { duration, type Schema, signedDuration } from '../../scenarios/engine/fields.ts';
+import { AMOUNT } from '../../scenarios/engine/format/steps.ts';
+import { present } from '../../src/core/base/assert.ts';
+import { link, target, TARGET_WORDS } from '../../scenarios/engine/format/targets.ts';
 
 const HEAD = `// The type of scenarios that are written in TypeScript. Generated from the format: UPDATE=1 npm test -- scenario-format
-export type Duration = \`\${number}\${'ms' | 's' | 'm' | 'h' | 'd'}\`;
+type Span = \`\${number}\${'ms' | 's' | 'm' | 'h' | 'd'}\`;
+/** Such as 500ms or 1m30s. */
+export type Duration = Span | \`\${Span}\${Span}\` | \`\${Span}\${Span}\${Span}\`;
+/** Such as 80 % or 4 GiB. */
+export type Amount = \`\${number}\${'' | ' '}\${'%' | 'KiB' | 'MiB' | 'GiB' | 'TiB'}\`;
+export type Target = '${TARGET_WORDS.join("' | '")}' | \`broker-\${number}\` | \`shard:\${number}/leader\` | \`zone:\${string}\` | \`agent:host-\${number}\`;
+/** Such as broker-1->broker-2. */
+export type Link = \`\${Target}\${'->' | '<->' | ' -> ' | ' <-> '}\${Target}\`;
 `;
+
+/** The type in HEAD for each pattern of the schema. */
+const PATTERNS = new Map<unknown, string>([
+  [duration.schema?.['pattern'], 'Duration'],
+  [signedDuration.schema?.['pattern'], 'Duration'],
+  [AMOUNT.pattern, 'Amount'],
+  [target.schema?.['pattern'], 'Target'],
+  [link.schema?.['pattern'], 'Link'],
+]);
 
 export function typesOf(schema: Schema): string {
   const { steps, expect, ...rest } = schema['properties'] as Record<string, Schema>;
@@ -50,7 +69,9 @@ function typeOf(schema: Schema): string {
   if ('anyOf' in schema) return union(schema['anyOf']);
   switch (type) {
     case 'string':
-      return pattern === undefined ? 'string' : 'Duration';
+      return pattern === undefined
+        ? 'string'
+        : present(PATTERNS.get(pattern), `the pattern ${JSON.stringify(pattern)} needs a type`);
     case 'integer':
     case 'number':
       return 'number';
@@ -59,9 +80,10 @@ function typeOf(schema: Schema): string {
     case 'array':
       return `readonly (${typeOf(schema['items'] as Schema)})[]`;
     case 'object':
-      return properties === undefined
-        ? `Readonly<Record<string, ${typeOf(additionalProperties as Schema)}>>`
-        : objectOf(properties as Record<string, Schema>, schema['required'] as string[]);
+      return [
+        ...(properties ? [objectOf(properties as Record<string, Schema>, (schema['required'] ?? []) as string[])] : []),
+        ...(additionalProperties ? [`Readonly<Record<string, ${typeOf(additionalProperties as Schema)}>>`] : []),
+      ].join(' & ');
     case undefined:
       return 'unknown';
     default:

@@ -11,6 +11,7 @@ import { writtenRule } from '../../../src/core/alerts/rules/stored-rule.ts';
 import { parseSilence } from '../../../src/core/alerts/send/silence.ts';
 import { parseCheck } from '../../../src/core/features/checks/check.ts';
 import { describeError } from '../../../src/core/base/errors.ts';
+import { FUNCTION_NAMES, parseFunction } from '../../../src/core/data/compute/functions.ts';
 import { isObject } from '../../../src/core/base/is-object.ts';
 import { type Codec, FieldError } from '../fields.ts';
 
@@ -36,10 +37,18 @@ const named = <T>(parse: (name: string, written: unknown) => T): Codec<Named<T>>
   write: (value) => value,
 });
 
-export const alertRules: Codec<Named<object>> = named((name, written) => {
-  writtenRule(name, written);
-  return written as object;
-});
+export const alertRules: Codec<Named<object>> = {
+  ...named((name, written) => {
+    writtenRule(name, written);
+    // A broker would only warn of it, and the rule would never fire.
+    if (isObject(written) && typeof written['fn'] === 'string') parseFunction(written['fn']);
+    return written as object;
+  }),
+  schema: {
+    type: 'object',
+    additionalProperties: { type: 'object', properties: { fn: { enum: FUNCTION_NAMES } }, additionalProperties: {} },
+  },
+};
 
 /** It has no address. It is a webhook, unless it stands for an Alertmanager. */
 export type ScenarioReceiver = Routing & { readonly rotation?: Rotation; readonly kind?: string };

@@ -1,6 +1,7 @@
 // Formats the steps of a scenario as a timeline, for `--dry-run`.
 import type { Millis } from '../../../src/core/base/ids.ts';
 import { countText } from '../../../src/core/base/text/units.ts';
+import { casesOf } from '../batch/cases.ts';
 import type { Scenario } from './scenario.ts';
 import type { Step } from './steps.ts';
 
@@ -22,7 +23,9 @@ function line(step: Step, total: Millis): string {
   return `${'when'.padStart(11)}  ${machine} is ${state}: ${step.text}${step.repeat > 1 ? `, up to ${step.repeat} times` : ''}`;
 }
 
-export function planText({ name, cluster, workload, forMs, steps, expect }: Scenario): string {
+export function planText(scenario: Scenario): string {
+  const { name, cluster, workload, forMs, steps, expect } = scenario;
+  const cases = casesOf(scenario).flatMap(({ chosen }) => chosen?.name ?? []);
   const { brokers, shards, storage } = cluster;
   const exporters = workload.exporters === 0 ? '' : `${countText(workload.exporters, 'exporter')}, `;
   const timed = steps.filter(({ atMs }) => atMs !== null).sort((a, b) => (a.atMs ?? 0) - (b.atMs ?? 0));
@@ -30,6 +33,7 @@ export function planText({ name, cluster, workload, forMs, steps, expect }: Scen
     name,
     `  ${countText(brokers, 'broker')}, ${countText(shards, 'shard')}, ${storage}, ${countText(workload.hosts, 'host')}, ${exporters}${forMs / 1000} s`,
     ...[...timed, ...steps.filter(({ when }) => when !== null)].map((step) => line(step, forMs)),
+    ...(cases.length === 0 ? [] : [`       cases  ${cases.join(' ')}`]),
     ...expect.map(({ text }) => `     expects  ${text}`),
   ].join('\n');
 }

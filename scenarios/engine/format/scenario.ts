@@ -82,9 +82,12 @@ const cluster = record({
 const anyText = text('text', (given) => (given === '' ? undefined : given), String);
 const presetOf = <T>(codec: Codec<T>): T => codec.read({}, []);
 
+/** Also takes a number. */
+const seed: Codec<string> = { ...anyText, schema: { anyOf: [{ type: 'string' }, { type: 'number' }] } };
+
 const fields = record({
   name: field('name', anyText, undefined, 'The failure that this scenario shows'),
-  seed: field('seed', anyText, '1', 'The seed of all random numbers in the simulator'),
+  seed: field('seed', seed, '1', 'The seed of all random numbers in the simulator'),
   cluster: field('cluster', cluster, presetOf(cluster)),
   workload: field('workload', workload, presetOf(workload)),
   apply: field('apply', oneOrMore(anyText), [] as readonly string[], 'Files and folders as for vedette alerts apply'),
@@ -118,7 +121,16 @@ const fields = record({
 export type Scenario = Read<typeof fields> & {
   /** The recording rules of `apply`. */
   readonly recording?: Named<object>;
+  /** What a target such as `each:pair` stands for in this run. */
+  readonly chosen?: Case;
 };
+
+/** One choice for a target such as `each:pair`. */
+export interface Case {
+  /** As for `--case`: `broker-1,broker-3` or `zone:a`. */
+  readonly name: string;
+  readonly brokers: readonly string[];
+}
 
 /** @param withFiles adds the contents of the files in `apply`. @throws FieldError */
 export function readScenario(value: unknown, withFiles = (written: Scenario) => written): Scenario {
@@ -133,7 +145,7 @@ export const scenario: Codec<Scenario> = { ...fields, read: (value) => readScena
 const NON_BROKERS: readonly Target['type'][] = ['agent', 'dashboard', 'redis', 'receiver'];
 /** The faults whose target cannot be a broker. */
 const NOT_FOR_BROKERS: readonly string[] = ['redis', 'metric', 'acknowledge', 'service'];
-const numberOf = (broker: string): number => Number(broker.slice('broker-'.length));
+export const numberOf = (broker: string): number => Number(broker.slice('broker-'.length));
 const hostNames = (count: number): string[] => Array.from({ length: count }, (_, at) => `host-${at + 1}`);
 
 /** @throws FieldError if the fault would change nothing. */
@@ -208,6 +220,25 @@ function unmetRequirement(
     default:
       return null;
   }
+}
+
+/** @throws FieldError if a zone does not exist, or there is nothing to choose for `each`. */
+function checkChoices({ cluster: { brokers, zones }, steps }: Scenario): void {
+  const [first] = steps.flatMap(targetsOf).filter(({ type }) => type === 'each');
+  for (const [at, step] of steps.entries())
+    for (const target of targetsOf(step)) {
+      const name = targetText(target);
+      const refuse = (reason: string): never => {
+        throw new FieldError(['steps', at, 'groups' in step ? 'groups' : 'target'], `is ${name}, ${reason}`);
+      };
+      if ((target.type === 'zone' || name === 'each:zone') && zones.length === 0)
+        refuse('which needs a zone for each broker: `cluster: { zones: [a, b, c] }`');
+      if (target.type === 'zone' && !zones.includes(target.zone))
+        refuse(`which does not exist; the zones are ${[...new Set(zones)].join(', ')}`);
+      if (name === 'each:pair' && brokers < 2) refuse('which needs at least two brokers');
+      if (target.type === 'each' && first !== undefined && name !== targetText(first))
+        refuse(`but another target is ${targetText(first)}; a scenario can have only one kind`);
+    }
 }
 
 /** Checks fields that depend on each other. @throws FieldError */
@@ -287,6 +318,7 @@ function check(read: Scenario): void {
         );
     }
   });
+  checkChoices(read);
   expect.forEach((expectation, at) => {
     if ('machine' in expectation) checkState(expectation, ['expect', at, expectation.expect]);
     const [name, named] = ['after' in expectation ? 'after' : 'during', stepNameOf(expectation)];

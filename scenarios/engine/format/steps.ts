@@ -49,10 +49,12 @@ const raises = field(
 );
 const plainValue = number(-1e15, 1e15);
 
+export const AMOUNT = { type: 'string', pattern: '(%|iB)$' };
+
 /** Written like the threshold of a rule. */
 const metricValue: Codec<number> = {
   ...plainValue,
-  schema: { anyOf: [plainValue.schema, { type: 'string', pattern: '(%|iB)$' }] },
+  schema: { anyOf: [plainValue.schema, AMOUNT] },
   read(value, path) {
     const read = orError(() => numberOf({ value }, 'value'));
     if (typeof read === 'number') return plainValue.read(read, path);
@@ -72,6 +74,7 @@ export const valueAfter = ({ value, to, forMs }: StepOf<'metric' | 'series'>, ms
 
 const shapes = {
   crash: record({ ...moment, targets, raises }),
+  'power-off': record({ ...moment, targets, raises }),
   stop: record({ ...moment, targets, raises }),
   restart: record({ ...moment, targets }),
   pause: record({ ...moment, targets }),
@@ -209,6 +212,7 @@ const HOSTS: readonly Target['type'][] = ['agent'];
 /** The targets other than brokers that each fault accepts. `redis`, `metric`, `acknowledge` and `service` accept no brokers (scenario.ts). */
 export const hits: Readonly<Record<FaultName, readonly Target['type'][]>> = {
   crash: [...PROCESSES, 'receiver'],
+  'power-off': [],
   stop: PROCESSES,
   restart: PROCESSES,
   pause: PROCESSES,

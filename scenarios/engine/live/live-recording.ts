@@ -85,7 +85,7 @@ export function startLiveRecording(dashboard: string, clock: Clock): LiveRecordi
         from: began,
         to: clock.now(),
         machines: [...machines.values()].map(({ id, kind, machine }) => ({ id, kind, machine })),
-        transitions: withStartsAndEnds([...machines.values()], all, began),
+        transitions: withStartsAndEnds([...machines.values()], all, faults, began),
         messages: sent.slice(0, messagesMax),
         messagesLeftOut: Math.max(0, sent.length - messagesMax),
         charts: drawn.filter((chart) => chart !== null),
@@ -114,9 +114,16 @@ async function askChart(dashboard: string, name: string): Promise<Chart | null> 
 function withStartsAndEnds(
   machines: readonly MachineSummary[],
   transitions: readonly RecordedTransition[],
+  faults: readonly RecordedFault[],
   began: Millis,
 ): RecordedTransition[] {
-  const deaths = transitions.filter(({ id, to }) => id.startsWith('up/') && DEAD.test(to));
+  const deaths = [
+    ...transitions.filter(({ id, to }) => id.startsWith('up/') && DEAD.test(to)),
+    // For `vedette up`, a broker without power is only frozen.
+    ...faults.flatMap(({ kind, on, from }) =>
+      kind === 'power-off' ? on.map((id) => ({ id: `up/${id}`, at: from })) : [],
+    ),
+  ];
   const lives = machines.flatMap(({ id, state, since, term }) => {
     const own = transitions.filter((transition) => transition.id === id);
     // `state` is the state in which the statechart was first seen. If earlier transitions are known, the first one has its initial state.

@@ -12,7 +12,6 @@ import type { NodeStatus } from '../../../src/actors/base/api/admin-service.ts';
 import { faultyClient } from '../../../src/actors/base/faults/faulty-client.ts';
 import { createLinkFaults, injectOnLinks } from '../../../src/actors/base/faults/link-faults.ts';
 import type { Json } from '../../../src/actors/base/api/table/json.ts';
-import type { Fault } from '../../../src/actors/base/processes/supervisor.ts';
 import { createNodeDisk } from '../../../src/actors/base/stores/disk/node-disk.ts';
 import { createMonitorClients } from '../../../src/actors/transports/grpc/grpc-client.ts';
 import { VedetteError } from '../../../src/core/base/errors.ts';
@@ -36,7 +35,8 @@ import { askJson, askWithRetries, fetchJson, isRefused } from './http.ts';
 import { openLiveViewer } from './live-viewer.ts';
 import { openWebhook } from './webhook.ts';
 import type { OwnCluster } from './own-cluster.ts';
-import type { OwnRedis } from './own-redis.ts';
+import type { LiveRedis } from './own-redis.ts';
+import { createProcessFaults } from './process-faults.ts';
 import { followMachines } from './machine-feed.ts';
 
 export interface LiveStage extends Stage {
@@ -49,6 +49,8 @@ export interface LiveStage extends Stage {
 const LEASE_MS: Millis = 10 * 60_000;
 /** Disk faults that kill a broker. */
 const DEADLY: readonly string[] = ['fsync-error', 'torn-write'];
+/** A broker lists the statecharts of its agents, but only while they are connected. Those of the run are followed in this process. */
+const OWN_AGENTS = /^agent\/(?:host|probe)-\d+$/;
 const NODES = '/api/v1/cluster/nodes';
 const ROUND_MS: Millis = 100;
 const MEMBERS_MS: Millis = 1_000;
@@ -108,7 +110,7 @@ async function waitForEffect(clock: Clock, brokers: readonly string[], name: str
 export async function createLiveStage(
   dashboard: string,
   own: OwnCluster | null,
-  redis: OwnRedis | null,
+  redis: LiveRedis | null,
   seed: string,
 ): Promise<LiveStage> {
   const clock = createRealClock();
@@ -120,57 +122,13 @@ export async function createLiveStage(
   let brokers: readonly StageBroker[] = listed.nodes.map(({ id, grpc, http }) => ({ id, grpc, http }));
   /** Active faults in brokers, by name. A broker that restarts gets them again. */
   const active = new Map<string, { readonly body: Json<'BrokerFault'>; readonly brokers: readonly string[] }>();
+  const { applyToProcesses, powerOff } = createProcessFaults(clock, dashboard, own);
   let following: (() => void)[] = [];
 
   const httpOf = (id: string): string => brokers.find((broker) => broker.id === id)?.http ?? '';
   // A request that has timed out may still take effect. It is repeated, so that the fault cannot begin after it was healed.
   const inject = (id: string, name: string, body: Json<'BrokerFault'>) =>
     askWithRetries(httpOf(id), `/api/v1/faults/${name}`, { method: 'PUT', body });
-
-  /** Crashes, stops, freezes or heals a process. Retries for a while, because this fails while the process is starting. */
-  async function signal(id: string, fault: Fault): Promise<boolean> {
-    return eventually(clock, TIMEOUT_MS, () => {
-      if (own?.processes.has(id) === true) return own.processes.inject(id, fault);
-      return askJson(dashboard, `/api/v1/faults/${id}`, { method: 'PUT', body: { fault } }).then(
-        () => true,
-        () => false,
-      );
-    });
-  }
-
-  /** @param whileDown is called for each process that was hit, and returns whether the fault had an effect on it. */
-  async function applyToProcesses(
-    ids: readonly string[],
-    how: 'crash' | 'halt' | 'freeze',
-    whileDown: (id: string) => boolean = () => true,
-  ): Promise<Effect> {
-    const done = await Promise.all(ids.map((id) => signal(id, how)));
-    const hit = ids.filter((_, at) => done[at]);
-    if (how !== 'freeze') await untilDown(hit);
-    const touched = hit.filter(whileDown).length;
-    return {
-      touched: () => touched,
-      async heal() {
-        const healed = await Promise.all(hit.map((id) => signal(id, 'heal')));
-        const left = hit.filter((_, at) => !healed[at]);
-        if (left.length > 0) throw new Error(`${left.join(', ')} did not start again`);
-      },
-    };
-  }
-
-  /** Waits until these processes have ended. A failed request is repeated, because an error here would leave the brokers down. */
-  const untilDown = (ids: readonly string[]): Promise<boolean> =>
-    eventually(clock, TIMEOUT_MS, () =>
-      askJson<{ brokers: { id: string; pid: number | null }[] }>(dashboard, '/api/v1/faults').then(
-        ({ brokers: processes }) =>
-          ids.every((id) =>
-            own?.processes.has(id) === true
-              ? own.processes.isDown(id)
-              : processes.every((broker) => broker.id !== id || broker.pid === null),
-          ),
-        () => false,
-      ),
-    );
 
   /** Starts a fault in the brokers themselves. @param local the same fault for connections of this process. */
   async function applyInBrokers(
@@ -241,6 +199,8 @@ export async function createLiveStage(
     switch (resolved.type) {
       case 'crash':
         return applyToProcesses(resolved.brokers, 'crash');
+      case 'power-off':
+        return powerOff(resolved.brokers, (id) => changes.next({ at: clock.monotonic(), id: `${id}/*`, state: null }));
       case 'stop':
         return applyToProcesses(resolved.brokers, 'halt');
       case 'pause':
@@ -267,7 +227,7 @@ export async function createLiveStage(
         return applyInBrokers(resolved.brokers, { clock: { skewMs, jumpMs, drift }, forMs: LEASE_MS });
       }
       case 'redis':
-        if (redis === null) throw new VedetteError('FAILED_PRECONDITION', 'this cluster has no Redis of its own');
+        if (redis === null) throw new VedetteError('FAILED_PRECONDITION', 'this cluster has no Redis');
         return redis.applyFault(resolved.kind);
       case 'suspend':
         throw new VedetteError('FAILED_PRECONDITION', 'real processes cannot skip time');
@@ -281,7 +241,7 @@ export async function createLiveStage(
       clock,
       broker,
       roundMs,
-      changed: (change) => changes.next(change),
+      changed: (change) => void (OWN_AGENTS.test(change.id) || changes.next(change)),
       returned() {
         for (const [name, fault] of active)
           if (fault.brokers.includes(broker.id)) void inject(broker.id, name, fault.body).catch(() => {});

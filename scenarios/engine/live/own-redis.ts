@@ -16,15 +16,19 @@ import { sleep } from '../../../src/streams/time/sleep.ts';
 import { startSentinels } from './redis-sentinel.ts';
 import { findRedis, HOW_TO_INSTALL, KEEPS_DATA, type RedisServer, startRedis } from './redis-server.ts';
 
-export interface OwnRedis {
-  readonly url: string;
+/** The Redis that the brokers of a live run write to. */
+export interface LiveRedis {
   readonly store: Pick<RowStore, 'range'>;
   applyFault(kind: StepOf<'redis'>['kind']): Promise<Effect>;
   stop(): Promise<void>;
 }
 
+export interface OwnRedis extends LiveRedis {
+  readonly url: string;
+}
+
 /** A slow server is frozen most of the time. */
-const SLOW = { stillMs: 400, everyMs: 500 };
+export const SLOW = { stillMs: 400, everyMs: 500 };
 /** A replica that takes over is this far behind the primary. */
 const REPLICA_LAG_MS = 2_000;
 

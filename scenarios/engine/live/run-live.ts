@@ -4,28 +4,38 @@ import type { Recording } from '../../../src/actors/base/inspector/recording.ts'
 import { describeError, invalidArgument, VedetteError } from '../../../src/core/base/errors.ts';
 import { countText } from '../../../src/core/base/text/units.ts';
 import { createRealClock } from '../../../src/streams/time/real-clock.ts';
-import { machinesOf, type Scenario } from '../format/scenario.ts';
+import { machinesOf, numberOf, type Scenario } from '../format/scenario.ts';
 import { type Step, targetsOf } from '../format/steps.ts';
+import { targetText } from '../format/targets.ts';
 import { simulation } from '../format/workload.ts';
 import type { Report } from '../run/report.ts';
 import { type RunOptions, runScenario } from '../run/run-scenario.ts';
+import { ATTACHED_KINDS, attachRedis } from './attached-redis.ts';
 import { askWithRetries, isRefused } from './http.ts';
 import { startLiveRecording } from './live-recording.ts';
 import { createLiveStage } from './live-stage.ts';
 import { type OwnCluster, startOwnCluster } from './own-cluster.ts';
 import { checkRedisInstalled, type OwnRedis, startOwnRedis } from './own-redis.ts';
+import { untilCalm, watchSlowness } from './slow-brokers.ts';
 import { whyNoFreeze } from '../../../src/actors/base/stores/platform.ts';
 
 /** These kinds of disk faults destroy data, so they are allowed only in a cluster that the run itself has started. */
 const DESTROYS: readonly string[] = ['corrupt', 'torn-write'];
 
 const PROCESS_FAULTS: readonly string[] = ['crash', 'stop', 'restart', 'pause'];
+const FREEZING: readonly string[] = ['pause', 'starve', 'power-off'];
 
 /** The agents and the receiver of a run are not processes. */
 function freezesProcess(step: Step): boolean {
   if (step.fault === 'redis') return step.kind === 'pause' || step.kind === 'slow';
   const hitsProcess = targetsOf(step).some(({ type }) => type !== 'agent' && type !== 'receiver');
-  return hitsProcess && (step.fault === 'pause' || step.fault === 'starve');
+  return hitsProcess && FREEZING.includes(step.fault);
+}
+
+function redisKindOf(step: Step): string | null {
+  if (step.fault === 'redis') return step.kind;
+  if (!targetsOf(step).some(({ type }) => type === 'redis')) return null;
+  return step.fault === 'pause' ? 'pause' : 'down';
 }
 
 /** Returns the reason why a step cannot run with real processes, or null. */
@@ -37,6 +47,8 @@ function whyNot(step: Step, isOwn: boolean): string | null {
     if (!PROCESS_FAULTS.includes(step.fault))
       return "the dashboard's connections can be disturbed only in simulated time";
   }
+  if (!isOwn && redisKindOf(step) !== null && !ATTACHED_KINDS.includes(redisKindOf(step) ?? ''))
+    return `this Redis was not started for the run, so it can only be paused, slowed or failed over (${ATTACHED_KINDS.join(', ')})`;
   if (step.fault === 'membership' && step.kind !== 'transfer' && !isOwn)
     return 'it changes the members for good, and this cluster was not started for the run';
   const destroys = ['wipe', 'old-copy'].includes(step.fault) || (step.fault === 'disk' && DESTROYS.includes(step.kind));
@@ -59,9 +71,7 @@ export function checkLive(scenario: Scenario, file: string, isOwn: boolean): voi
     );
   if (Object.keys(cluster.config).length > 0 && !isOwn)
     throw invalidArgument('cluster.config', `${file}: cluster.config cannot be used with --attach; it would stay`);
-  if (cluster.storage === 'redis' && !isOwn)
-    throw invalidArgument('cluster.storage', `${file}: cluster.storage: redis cannot be used with --attach`);
-  if (cluster.storage === 'redis') checkRedisInstalled(file);
+  if (cluster.storage === 'redis' && isOwn) checkRedisInstalled(file);
   steps.forEach((step, at) => {
     const reason = whyNot(step, isOwn);
     if (reason !== null) throw invalidArgument(`steps[${at}]`, `${file}: steps[${at}] (${step.text}): ${reason}`);
@@ -86,22 +96,37 @@ export async function findDashboard(addresses: readonly string[]): Promise<strin
   throw notAttached(addresses.join(), `no dashboard answers there (${reason})`);
 }
 
-/** Checks that the cluster of this dashboard has the scenario's brokers, and allows its faults. @throws VedetteError INVALID_ARGUMENT */
-export async function checkAttached(dashboard: string, { steps }: Scenario): Promise<void> {
+/**
+ * Checks that the cluster of this dashboard has the scenario's brokers, zones and Redis, and allows its faults.
+ * @returns the scenario with the brokers and zones of that cluster. @throws VedetteError INVALID_ARGUMENT
+ */
+export async function checkAttached(dashboard: string, scenario: Scenario): Promise<Scenario> {
+  const { steps, cluster } = scenario;
   const failed = (message: string) => notAttached(dashboard, message);
   const { brokers } = await askWithRetries<{ brokers: readonly object[] }>(dashboard, '/api/v1/faults');
   if (brokers.length === 0) throw failed('this dashboard was not started by `vedette up`, so it cannot stop brokers');
   const { nodes } = await askWithRetries<{ nodes: readonly NodeStatus[] }>(dashboard, '/api/v1/cluster/nodes');
-  for (const named of steps.flatMap(targetsOf))
-    if (named.type === 'broker' && !nodes.some(({ id }) => id === named.id))
-      throw failed(`there is no ${named.id} in this cluster`);
+  const count = Math.max(...nodes.map(({ id }) => numberOf(id)));
+  const zones = Array.from({ length: count }, (_, at) => nodes.find(({ id }) => numberOf(id) === at + 1)?.zone ?? '');
+  const hasZones = nodes.every(({ zone }) => zone !== '');
+  const attached = { ...scenario, cluster: { ...cluster, brokers: count, zones: hasZones ? zones : [] } };
+  for (const named of steps.flatMap(targetsOf)) {
+    const isMissing =
+      (named.type === 'broker' && !nodes.some(({ id }) => id === named.id)) ||
+      (named.type === 'zone' && !attached.cluster.zones.includes(named.zone));
+    if (isMissing) throw failed(`there is no ${targetText(named)} in this cluster`);
+    if (targetText(named) === 'each:zone' && !hasZones)
+      throw failed('each:zone needs a cluster in which all brokers have a zone');
+  }
+  if (cluster.storage === 'redis') await (await attachRedis(dashboard, scenario)).stop();
   const step = steps.find(({ fault }) => NEED_ALLOW_FAULTS.includes(fault));
-  if (step === undefined) return;
+  if (step === undefined) return attached;
   for (const { id, http } of nodes)
     await askWithRetries(http, '/api/v1/faults').catch((error: unknown) => {
       const hasAnswered = error instanceof VedetteError;
       throw failed(`${step.text}: ${id} ${hasAnswered ? 'was started without --allow-faults' : 'does not answer'}`);
     });
+  return attached;
 }
 
 export interface LiveOptions extends RunOptions {
@@ -149,13 +174,16 @@ export async function runOn(
   scenario: Scenario,
   { recorded, ...options }: LiveOptions = {},
 ): Promise<Report> {
-  const { cluster, redis } = typeof on === 'string' ? { cluster: null, redis: null } : on;
+  const attached =
+    typeof on === 'string' && scenario.cluster.storage === 'redis' ? await attachRedis(on, scenario) : null;
+  const { cluster, redis } = typeof on === 'string' ? { cluster: null, redis: attached } : on;
   const dashboard = typeof on === 'string' ? on : on.cluster.dashboard;
   const recording = recorded === undefined ? undefined : startLiveRecording(dashboard, createRealClock());
   try {
     const stage = await createLiveStage(dashboard, cluster, redis, scenario.seed);
     try {
-      const report = await runScenario(scenario, stage, { ...options, recorder: recording });
+      const withSlowness = watchSlowness(stage);
+      const report = withSlowness(await runScenario(scenario, stage, { ...options, recorder: recording }));
       if (recording !== undefined) recorded?.(await recording.finish(scenario.name));
       return report;
     } finally {
@@ -163,16 +191,17 @@ export async function runOn(
     }
   } finally {
     recording?.stop();
+    await attached?.stop();
   }
 }
 
 /** @param attach the dashboard of a running cluster; null to start one for the run. */
 export async function runLive(scenario: Scenario, attach: string | null, options: LiveOptions): Promise<Report> {
-  if (attach !== null) return runOn(attach, scenario, options);
-  const servers = await startServers(scenario, options);
+  const on = attach ?? (await startServers(scenario, options));
   try {
-    return await runOn(servers, scenario, options);
+    await untilCalm(typeof on === 'string' ? on : on.cluster.dashboard, options);
+    return await runOn(on, scenario, options);
   } finally {
-    await servers.stop();
+    if (typeof on !== 'string') await on.stop();
   }
 }

@@ -1,10 +1,11 @@
 // The hosts of a scenario: real agents, which sample made-up values. They record the sampled and the acknowledged rows, to compare them
 // with the answers of the brokers.
-import { type AgentPorts, createAgent } from '../../../src/actors/agent/agent.ts';
+import { type Agent, type AgentPorts, createAgent } from '../../../src/actors/agent/agent.ts';
 import type { Sample } from '../../../src/actors/agent/collector.ts';
 import { addToQueue } from '../../../src/actors/agent/recorder.ts';
 import { openSchemaTable } from '../../../src/actors/agent/schema-table.ts';
 import { startCheckRunner } from '../../../src/actors/agent/watch/checks/runner.ts';
+import type { Recorder } from '../../../src/actors/base/inspector/recorder.ts';
 import type { Disk } from '../../../src/actors/base/stores/disk/disk.ts';
 import { openQueue, type SampleQueue } from '../../../src/actors/base/stores/queue/queue.ts';
 import { cached } from '../../../src/core/base/cached.ts';
@@ -32,6 +33,8 @@ export interface Row {
   /** By the stage's monotonic clock. */
   readonly sampledAt: Millis;
   ackedAt: Millis | null;
+  /** The address of the broker that had the sender's session when the row was sampled. */
+  readonly broker: string | null;
 }
 
 export interface ScenarioHost {
@@ -51,6 +54,20 @@ export interface ScenarioHost {
   report(metric: string, valueAt: (now: Millis) => number): Effect;
   /** Stops sampling, and sends the remaining rows. */
   finish(): void;
+}
+
+/** The clock's time may have a fraction, but rows are stored with whole milliseconds. */
+export const newRow = ({ clock }: Stage, timeMs: Millis, broker: string | null): Row => ({
+  timestamp: Math.floor(timeMs),
+  sampledAt: clock.monotonic(),
+  ackedAt: null,
+  broker,
+});
+
+/** Gets what the statechart of an agent does. */
+export interface AgentWatcher {
+  readonly changed: (change: MachineChange) => void;
+  readonly recorder?: Partial<Pick<Recorder, 'watch'>> | undefined;
 }
 
 export const METRIC = 'scenario.load';
@@ -119,13 +136,13 @@ function scrapersOf(
   };
 }
 
-/** @param changed called when the statechart of the agent changes its state. @param probeOf null if it runs no checks. */
+/** @param probeOf null if it runs no checks. */
 export function createHost(
   stage: Stage,
   number: number,
   workload: Workload,
   random: Random,
-  changed: (change: MachineChange) => void = () => {},
+  { changed, recorder }: AgentWatcher = { changed() {} },
   probeOf: Services['probeOf'] = null,
 ): ScenarioHost {
   const name = `host-${number + 1}`;
@@ -138,7 +155,7 @@ export function createHost(
   /** The rows by their number in the queue. */
   const bySequence = new Map<number, Row>();
   let disk = createMemoryDisk(stage.clock);
-  let running: { readonly clock: ClockView } | null = null;
+  let running: { readonly clock: ClockView; readonly agent: Agent } | null = null;
   let starts = 0;
   let isOver = false;
   let acked = 0;
@@ -176,8 +193,7 @@ export function createHost(
     return {
       append(record, count, newestMs, durable) {
         if (isOver) return;
-        // The clock's time may have a fraction, but rows are stored with whole milliseconds.
-        const row: Row = { timestamp: Math.floor(newestMs), sampledAt: stage.clock.monotonic(), ackedAt: null };
+        const row = newRow(stage, newestMs, running?.agent.status.broker ?? null);
         rows.push(row);
         bySequence.set(queue.nextSequence, row);
         queue.append(record, count, newestMs, durable);
@@ -217,6 +233,7 @@ export function createHost(
     const clock = createClockView(stage.clock, { leaps: true });
     const warn = (text: string) => void warnings.push({ at: stage.clock.monotonic(), text });
     const inspector = createInspector({ clock });
+    recorder?.watch?.(inspector);
     followInspector(inspector, stage.clock, changed);
     const life = random.fork(`${name}/${starts++}`);
     const queue = watch(openQueue({ disk, directory: '/queue', clock, crc32c, warn, limits: limits.agent }));
@@ -241,11 +258,11 @@ export function createHost(
       say: () => {},
       warn,
     };
-    createAgent({
+    const agent = createAgent({
       ...ports,
       ...scrapersOf(ports, disk, workload, probeOf, () => scrapes.push(stage.clock.monotonic())),
     });
-    running = { clock };
+    running = { clock, agent };
   }
 
   return {

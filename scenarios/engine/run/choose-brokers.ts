@@ -1,18 +1,28 @@
 // Resolves the targets of a step to brokers. This happens once, when the step begins.
+import { present } from '../../../src/core/base/assert.ts';
 import type { Random } from '../../../src/streams/random.ts';
+import { numberOf, type Scenario } from '../format/scenario.ts';
 import type { Target } from '../format/targets.ts';
+import type { Stage } from './stage.ts';
 import { leaderOf, type Timeline } from './timeline.ts';
 
 /** Returns the brokers that were chosen for these targets of the step. */
 export type BrokersOf = (targets: readonly Target[]) => string[];
 
+export interface ChoicePorts {
+  readonly scenario: Scenario;
+  readonly stage: Stage;
+  readonly timeline: Timeline;
+  readonly random: Random;
+}
+
 /** Words such as `random` avoid the brokers chosen for the step's other targets, so `[[minority], [majority]]` are two sides. */
 export function chooseBrokers(
   targets: readonly Target[],
-  all: readonly string[],
-  timeline: Timeline,
-  random: Random,
+  { scenario, stage, timeline, random }: ChoicePorts,
 ): BrokersOf {
+  const all = stage.brokers.map(({ id }) => id);
+  const inZone = (zone: string) => all.filter((id) => scenario.cluster.zones[numberOf(id) - 1] === zone);
   const chosen = new Map<Target, readonly string[]>();
 
   function draw(from: readonly string[], count: number): string[] {
@@ -24,6 +34,8 @@ export function chooseBrokers(
 
   for (const target of targets) {
     if (target.type === 'broker') chosen.set(target, [target.id]);
+    if (target.type === 'zone') chosen.set(target, inZone(target.zone));
+    if (target.type === 'each') chosen.set(target, present(scenario.chosen, 'a case must be chosen').brokers);
     if (target.type !== 'leader') continue;
     const leader = leaderOf(timeline, target.shard === null ? 'control' : `shard-${target.shard}`);
     if (leader !== null) chosen.set(target, [leader]);

@@ -1,10 +1,12 @@
 // The evidence for and against each expectation, collected during a run.
 import type { Millis } from '../../../src/core/base/ids.ts';
+import type { Probe } from '../availability/probes.ts';
 import type { Scenario } from '../format/scenario.ts';
 import type { Step } from '../format/steps.ts';
 import type { Allowances } from '../model/subscriber.ts';
 import type { AlertReceivers } from './alerts.ts';
-import type { FaultReport } from './report.ts';
+import type { Gap } from './majority.ts';
+import type { ExpectationReport, FaultReport } from './report.ts';
 import type { ScenarioHost } from './agents.ts';
 import type { RowWatcher } from './row-watcher.ts';
 import type { QueryCounts } from './load.ts';
@@ -33,6 +35,12 @@ export interface Facts {
   readonly scenario: Scenario;
   readonly stage: Stage;
   readonly hosts: readonly ScenarioHost[];
+  /** Only if the scenario expects `available`. */
+  readonly probes: readonly Probe[];
+  /** The number of shards that the cluster really has. */
+  readonly shards: number;
+  /** The times in which the faults left a Raft group without a majority. */
+  readonly gaps: readonly Gap[];
   readonly timeline: Timeline;
   /** By the stage's monotonic clock. */
   readonly from: Millis;
@@ -80,7 +88,7 @@ export interface BrokerCount {
   readonly count: number;
 }
 
-export interface Finding {
+export interface Finding extends Pick<ExpectationReport, 'late' | 'suspects' | 'replay'> {
   readonly isMet: boolean;
   readonly evidence: string;
   /** The moment at which it failed, by the stage's monotonic clock. */
@@ -109,3 +117,5 @@ const pluralOf = (what: string): string =>
   /[^aeou]y$/.test(what) ? `${what.slice(0, -1)}ies` : `${what}${what.endsWith('s') ? 'es' : 's'}`;
 export const counted = (count: number, what: string): string =>
   `${count.toLocaleString('en')} ${count === 1 ? what : pluralOf(what)}`;
+
+export const andList = (items: readonly string[]): string => new Intl.ListFormat('en-GB').format(items);

@@ -2,20 +2,26 @@
 import { describeError } from '../../../src/core/base/errors.ts';
 import type { HostId, Millis } from '../../../src/core/base/ids.ts';
 import { shardOf } from '../../../src/core/data/cluster/placement.ts';
-import type { Random } from '../../../src/streams/random.ts';
 import { type Step, type StepOf, targetsOf, valueAfter } from '../format/steps.ts';
 import { type LinkTarget, type Target } from '../format/targets.ts';
 import type { ScenarioHost } from './agents.ts';
 import { acknowledge, type AlertReceivers } from './alerts.ts';
 import { disturbClocks } from './clocks.ts';
-import { chooseBrokers } from './choose-brokers.ts';
+import { type ChoicePorts, chooseBrokers } from './choose-brokers.ts';
 import type { Observed } from './facts.ts';
 import { startQueries, startRows } from './load.ts';
 import type { OneAtATime } from './one-at-a-time.ts';
-import { askStatus, type Effect, NO_EFFECT, type ResolvedFault, type Stage, together } from './stage.ts';
+import {
+  askStatus,
+  type Effect,
+  NO_EFFECT,
+  type ProcessFault,
+  type ResolvedFault,
+  type Stage,
+  together,
+} from './stage.ts';
 import type { Services } from './services.ts';
 import { starve } from './starve.ts';
-import type { Timeline } from './timeline.ts';
 import { failUpkeep } from './upkeep.ts';
 import { startViewers } from './viewers.ts';
 
@@ -25,10 +31,7 @@ export interface Begun extends Observed {
   readonly victims: readonly string[];
 }
 
-export interface InflictPorts {
-  readonly stage: Stage;
-  readonly random: Random;
-  readonly timeline: Timeline;
+export interface InflictPorts extends ChoicePorts {
   readonly hosts: readonly ScenarioHost[];
   /** Creates another agent that reports as this host. */
   readonly clone: (host: ScenarioHost) => ScenarioHost;
@@ -124,13 +127,16 @@ export const cut = (links: readonly (readonly [string, string])[]): ResolvedFaul
   reset: false,
 });
 
+/** Leaves the fault of a step out. It still draws its targets, so that `random` means the same brokers in later steps. */
+export async function skip(step: Step, ports: InflictPorts): Promise<Begun> {
+  chooseBrokers(targetsOf(step), ports);
+  return { victims: [], effect: NO_EFFECT };
+}
+
 /** Begins the fault of a step. */
-export async function inject(
-  step: Step,
-  { stage, random, timeline, hosts, clone, alerts, services, oneAtATime }: InflictPorts,
-): Promise<Begun> {
-  const ids = stage.brokers.map(({ id }) => id);
-  const brokersOf = chooseBrokers(targetsOf(step), ids, timeline, random);
+export async function inject(step: Step, ports: InflictPorts): Promise<Begun> {
+  const { stage, random, hosts, clone, alerts, services, oneAtATime } = ports;
+  const brokersOf = chooseBrokers(targetsOf(step), ports);
   const hostsOf = (targets: readonly Target[]): ScenarioHost[] =>
     targets.flatMap((target) => (target.type === 'agent' ? hosts.filter(({ name }) => name === target.host) : []));
 
@@ -157,7 +163,7 @@ export async function inject(
     };
   }
 
-  const applyToBrokers = (brokers: readonly string[], type: 'crash' | 'stop' | 'pause' | 'wipe' | 'corrupt') =>
+  const applyToBrokers = (brokers: readonly string[], type: ProcessFault) =>
     Promise.all(brokers.map((id) => oneAtATime(id, type, () => stage.applyFault({ type, brokers: [id] }))));
 
   function applyToRedis(kind: StepOf<'redis'>['kind']): Promise<Effect> {
@@ -165,7 +171,7 @@ export async function inject(
     return oneAtATime(isOfProcess ? 'redis' : `redis ${kind}`, kind, () => stage.applyFault({ type: 'redis', kind }));
   }
 
-  async function applyToProcesses(step: StepOf<'crash' | 'stop' | 'restart' | 'pause' | 'wipe'>): Promise<Begun> {
+  async function applyToProcesses(step: StepOf<Exclude<ProcessFault, 'corrupt'> | 'restart'>): Promise<Begun> {
     const { targets, fault } = step;
     const brokers = brokersOf(targets);
     const found = hostsOf(targets);
@@ -284,6 +290,7 @@ export async function inject(
   });
   switch (step.fault) {
     case 'crash':
+    case 'power-off':
     case 'stop':
     case 'restart':
     case 'pause':

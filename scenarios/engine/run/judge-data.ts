@@ -3,14 +3,11 @@ import type { HostId, Millis } from '../../../src/core/base/ids.ts';
 import { toTimestamp } from '../../../src/actors/query/queries/timestamps.ts';
 import { createClockView } from '../../../src/streams/time/clock-view.ts';
 import { vedette } from '../../../src/core/data/proto/proto.ts';
-import type { ExpectationOf } from '../format/expectations.ts';
 import { describeContradiction, findContradiction } from '../sim/checks/linearizable.ts';
 import { METRIC, type Row, type ScenarioHost, valueOf } from './agents.ts';
 import { counted, type Facts, type Finding, inWords, met, missed } from './facts.ts';
-import { touchedText } from './report.ts';
 import type { RowWatcher } from './row-watcher.ts';
 import type { Stage } from './stage.ts';
-import type { Timeline } from './timeline.ts';
 import { eventually } from './waiting.ts';
 
 /** Long enough for real brokers on a busy machine. */
@@ -223,59 +220,4 @@ export async function topKExact({ stage, hosts, scenario }: Facts): Promise<Find
       return got?.name === name && Math.abs(got.value - value) < 1e-9 * Math.abs(value);
     });
   return isExact ? met(text(answered)) : missed(`the samples give ${text(expected)}; the answer is ${text(answered)}`);
-}
-
-/** The first time, not before `from`, at which the broker was ready. */
-function readyAfter({ changes }: Timeline, broker: string, from: Millis): Millis {
-  const own = changes.filter(({ id }) => id === `${broker}/broker`);
-  if (own.findLast(({ at }) => at <= from)?.state === 'serving') return from;
-  return own.find(({ at, state }) => at > from && state === 'serving')?.at ?? Number.POSITIVE_INFINITY;
-}
-
-/** Describes the faults that were active while late samples waited. A fault counts as active until its brokers are ready again. */
-function activeFaults(late: readonly Row[], { faults, timeline, stage, hosts, from }: Facts): string[] {
-  let unexplained = late;
-  const brokers = stage.brokers.map(({ id }) => id);
-  const found = faults.flatMap((fault) => {
-    const { atMs, lastedMs, victims } = fault;
-    if (atMs === null || fault.touched === 0 || fault.fault.startsWith('metric')) return [];
-    // A fault of some agents delays only their samples.
-    const hit = hosts.filter(({ name }) => victims.includes(`agent:${name}`));
-    const own = hit.length > 0 && hit.length === victims.length ? new Set(hit.flatMap(({ rows }) => rows)) : null;
-    const begin = from + atMs;
-    const healed = lastedMs === null ? Number.POSITIVE_INFINITY : begin + lastedMs;
-    const ready = victims.filter((id) => brokers.includes(id)).map((id) => readyAfter(timeline, id, healed));
-    const end = Math.max(healed, ...ready);
-    const isDuring = (row: Row) =>
-      own?.has(row) !== false && row.sampledAt < end && (row.ackedAt ?? Number.POSITIVE_INFINITY) > begin;
-    const count = late.filter(isDuring).length;
-    if (count === 0) return [];
-    unexplained = unexplained.filter((row) => !isDuring(row));
-    const whom = victims.length === 0 ? '' : ` on ${new Intl.ListFormat('en-GB').format(victims)}`;
-    const later =
-      end > healed && end < Number.POSITIVE_INFINITY ? `, ready ${inWords(end - healed)} after its end` : '';
-    return [{ count, text: `during \`${fault.fault}\`${whom} (${touchedText(fault)}${later})` }];
-  });
-  if (unexplained.length > 0) found.push({ count: unexplained.length, text: 'while no fault was active' });
-  return found
-    .sort((one, other) => other.count - one.count)
-    .map(({ count, text }) => `${count} of the ${counted(late.length, 'late sample')} waited ${text}`);
-}
-
-export function available(facts: Facts, { share, withinMs, during }: ExpectationOf<'available'>): Finding {
-  const window = facts.marks.get(during) ?? facts;
-  const rows = facts.hosts
-    .flatMap((host) => host.rows)
-    .filter(({ sampledAt }) => sampledAt >= window.from && sampledAt < window.to);
-  if (rows.length === 0) return missed('nothing was sampled');
-  const waitOf = ({ sampledAt, ackedAt }: Row) => (ackedAt ?? Number.POSITIVE_INFINITY) - sampledAt;
-  const late = rows.filter((row) => waitOf(row) > withinMs);
-  const inTime = rows.length - late.length;
-  const slowest = rows.reduce((longest, row) => Math.max(longest, waitOf(row)), 0);
-  const evidence =
-    `${inTime} of ${counted(rows.length, 'sample')} (${((100 * inTime) / rows.length).toFixed(1)} %) were acknowledged within ` +
-    `${inWords(withinMs)}; ${slowest === Number.POSITIVE_INFINITY ? 'some never were' : `the slowest after ${inWords(slowest)}`}`;
-  if (inTime / rows.length >= share) return met(evidence);
-  const first = late.reduce((earliest, { sampledAt }) => Math.min(earliest, sampledAt), window.to);
-  return missed([evidence, ...activeFaults(late, facts)].join('\n'), first + withinMs);
 }

@@ -1,12 +1,13 @@
 // Checks the expectations of a scenario against what happened in its run.
 import { describeError } from '../../../src/core/base/errors.ts';
+import { available } from '../availability/judge-available.ts';
 import { type Expectation, stepNameOf } from '../format/expectations.ts';
 import { alertsTold } from '../model/told-or-named.ts';
 import { beginOf, endOf, type Facts, type Finding, type Mark, missed } from './facts.ts';
 import { alertOnce, onlyAlerts, told } from './judge-alerts.ts';
 import { clonesWarnedWithin, queryShare, viewersServedWithin } from './judge-clients.ts';
 import { balancedWithin, memoryFreedWithin, replicasRestoredWithin, spreadWithin } from './judge-cluster.ts';
-import { available, linearizable, matchesModel, noGap, nothingLost, redisComplete, topKExact } from './judge-data.ts';
+import { linearizable, matchesModel, noGap, nothingLost, redisComplete, topKExact } from './judge-data.ts';
 import {
   hostOfflineAfter,
   isOrReaches,

@@ -22,6 +22,7 @@ interface Item {
   /** The name from which the row's series are derived (`seriesOf`). */
   readonly schema: string;
   readonly packed: Uint8Array;
+  readonly acknowledged?: () => void;
 }
 
 const TICK_MS = 100;
@@ -38,24 +39,16 @@ const seriesOf = (name: string, metrics: number): readonly SeriesDefinition[] =>
     kind: 'gauge',
   }));
 
-/** @param isWanted chooses among the made-up hosts. */
-export function startRows(
+/** Opens a link that sends the rows in `waiting`. It sends no heartbeats for their hosts, so these never go offline. */
+export function openSender(
   stage: Stage,
-  { kind, rate, metrics }: { readonly kind: RowKind; readonly rate: number; readonly metrics: number },
-  isWanted: (host: string) => boolean,
+  name: string,
   random: Random,
-  // Each kind has its own hosts, so that the rows of two steps do not mix.
-  prefix: string = kind === 'flood' ? 'load' : kind,
-): Effect {
-  const names = Array.from({ length: 10 * FLOODED_HOSTS }, (_, at) => `${prefix}-${at + 1}`)
-    .filter(isWanted)
-    .slice(0, kind === 'flood' ? FLOODED_HOSTS : 1);
+  seriesBy: (schema: string) => readonly SeriesDefinition[],
+): { readonly waiting: Item[]; readonly link: BrokerLink } {
   const clock = createClockView(stage.clock);
-  const name = `load:${kind}`;
   const waiting: Item[] = [];
   let first = 0;
-  let made = 0;
-  let isOver = false;
   const link: BrokerLink = openBrokerLink({
     name,
     hello: { agentId: `${name}-${random.integer(0, 1e9)}` as AgentId, version: 'scenario' },
@@ -87,7 +80,7 @@ export function startRows(
               if (schemaId === undefined) {
                 schemaId = announced.size + 1;
                 announced.set(schema, schemaId);
-                schemas.push({ schemaId, series: seriesOf(schema, metrics).map(seriesToProto) });
+                schemas.push({ schemaId, series: seriesBy(schema).map(seriesToProto) });
               }
               return { hostId: host, schemaId, timestampsMs: [timestamp], packed };
             });
@@ -96,11 +89,29 @@ export function startRows(
         };
       },
       ackThrough(through) {
-        waiting.splice(0, through + 1 - first);
+        for (const item of waiting.splice(0, through + 1 - first)) item.acknowledged?.();
         first = through + 1;
       },
     },
   });
+  return { waiting, link };
+}
+
+/** @param isWanted chooses among the made-up hosts. */
+export function startRows(
+  stage: Stage,
+  { kind, rate, metrics }: { readonly kind: RowKind; readonly rate: number; readonly metrics: number },
+  isWanted: (host: string) => boolean,
+  random: Random,
+  // Each kind has its own hosts, so that the rows of two steps do not mix.
+  prefix: string = kind === 'flood' ? 'load' : kind,
+): Effect {
+  const names = Array.from({ length: 10 * FLOODED_HOSTS }, (_, at) => `${prefix}-${at + 1}`)
+    .filter(isWanted)
+    .slice(0, kind === 'flood' ? FLOODED_HOSTS : 1);
+  const { waiting, link } = openSender(stage, `load:${kind}`, random, (schema) => seriesOf(schema, metrics));
+  let made = 0;
+  let isOver = false;
 
   function tick(): void {
     if (isOver) return;

@@ -6,7 +6,7 @@ export type OneAtATime = (process: string, fault: string, begin: Begin) => Promi
 /** A pause that a kill has replaced is never healed. So a fault that repeats itself must ask whether it still has the process. */
 type Begin = (hasProcess: () => boolean) => Effect | Promise<Effect>;
 
-const KILLS: readonly string[] = ['crash', 'wipe', 'corrupt', 'down'];
+const KILLS: readonly string[] = ['crash', 'power-off', 'wipe', 'corrupt', 'down'];
 
 export function createOneAtATime(): OneAtATime {
   const active = new Map<string, { readonly fault: string }>();

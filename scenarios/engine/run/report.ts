@@ -1,6 +1,7 @@
 // Writes the report of a run: as JSON, as text, and as JUnit XML.
+import { cached } from '../../../src/core/base/cached.ts';
 import type { Millis } from '../../../src/core/base/ids.ts';
-import { counted, inWords } from './facts.ts';
+import { andList, counted, inWords } from './facts.ts';
 import type { Stage } from './stage.ts';
 
 /** `invalid`: no expectation was missed, but a fault affected nothing, so the run did not test what it should. */
@@ -33,17 +34,47 @@ export interface ExpectationReport {
   readonly atMs?: Millis;
   /** Only for `matches-model`: the numbers in the evidence. */
   readonly counts?: Readonly<Record<string, number>>;
+  /** Only for `available`: who had late samples, the earliest first. */
+  readonly late?: readonly LateHost[];
+  /** Only for `available`: a line for each fault during which late samples waited. */
+  readonly suspects?: readonly string[];
+  /** The statechart and the time at which a replay shows the failure best. */
+  readonly replay?: { readonly machine: string; readonly atMs: Millis };
+  /** The result of running the scenario again with fewer steps. */
+  readonly cause?: Cause;
+}
+
+export interface LateHost {
+  readonly host: string;
+  readonly shard: string;
+  readonly samples: number;
+  /** The time at which the first late sample was taken, and the broker to which the host reported then. */
+  readonly atMs: Millis;
+  readonly broker: string | null;
+  /** The time that its agent spent in each state while a late sample waited. Empty for a probe. */
+  readonly statesMs: Readonly<Record<string, Millis>>;
+}
+
+export interface Cause {
+  /** Steps that make the expectation fail together, and of which none can be left out. `step` is the index in the file. */
+  readonly needs: readonly { readonly step: number; readonly fault: string }[];
+  /** True if it also fails with only the other steps. */
+  readonly hasAnother: boolean;
 }
 
 export interface Report {
   readonly name: string;
   readonly mode: Stage['mode'];
   readonly seed: string;
+  /** The choice for a target such as `each:pair`. */
+  readonly case?: string;
   readonly verdict: Verdict;
   readonly expectations: readonly ExpectationReport[];
   readonly faults: readonly FaultReport[];
   /** The times in which the faults left no majority of the brokers that could reach each other. */
   readonly noMajority: readonly { readonly atMs: Millis; readonly lastedMs: Millis }[];
+  /** The same for the replicas of each shard. */
+  readonly stoppedShards: readonly { readonly shard: string; readonly atMs: Millis; readonly lastedMs: Millis }[];
   /** Trouble that no step asked for, such as a broker that died. It does not change the verdict. */
   readonly warnings: readonly string[];
   /** The time from which the steps count, in milliseconds since 1970. */
@@ -82,9 +113,38 @@ function reasonOf({ verdict, expectations }: Report): string {
   return expectations.length === 0 ? ' (but the file expects nothing)' : '';
 }
 
-export function reportText(report: Report, paint: (text: string, color: 'green' | 'red') => string): string {
-  const { name, seed, mode, verdict, faults, expectations, warnings, samples, lastedMs, traceHash } = report;
-  const mark = (isMet: boolean) => (isMet ? paint('✔', 'green') : paint('✘', 'red'));
+function causeLines({ needs, hasAnother }: Cause): string[] {
+  if (needs.length === 0) return ['cause: none of the steps; it also fails without them'];
+  const steps = andList(needs.map(({ step, fault }) => `step ${step + 1} (\`${fault}\`)`));
+  const without = needs.length === 1 ? 'it' : 'any one of them';
+  if (hasAnother) return [`cause: ${steps}, but the other steps also make it fail`];
+  return [`cause: the failure needs ${steps}; without ${without}, the expectation is met`];
+}
+
+/** The evidence, with the cause if it is known, or else with the suspects. */
+export const explanationOf = ({ evidence, cause, suspects = [] }: ExpectationReport): string =>
+  [evidence, ...(cause === undefined ? suspects : causeLines(cause))].join('\n');
+
+/** The trouble that a report shows whatever its verdict. Shards that stopped together share a line. */
+export function troubleLines({ stoppedShards, warnings }: Report): string[] {
+  const byShard = new Map<string, Report['noMajority'][number][]>();
+  for (const gap of stoppedShards) cached(byShard, gap.shard, () => []).push(gap);
+  const byTime = new Map<string, string[]>();
+  for (const [shard, gaps] of byShard) {
+    const total = inWords(gaps.reduce((sum, { lastedMs }) => sum + lastedMs, 0));
+    const time = gaps.length === 1 ? `for ${total}` : `${gaps.length} times, for ${total} in all`;
+    cached(byTime, `${time}, from ${inWords(gaps[0]?.atMs ?? 0)}`, () => []).push(shard);
+  }
+  return [...Array.from(byTime, ([time, shards]) => `${andList(shards)} had no majority ${time}`), ...warnings];
+}
+
+export type Paint = (text: string, color: 'green' | 'red') => string;
+
+export const markOf = (isMet: boolean, paint: Paint): string => (isMet ? paint('✔', 'green') : paint('✘', 'red'));
+
+export function reportText(report: Report, paint: Paint): string {
+  const { seed, mode, verdict, faults, expectations, samples, lastedMs, traceHash } = report;
+  const name = report.case === undefined ? report.name : `${report.name}: ${report.case}`;
   const how =
     mode === 'sim'
       ? `${(lastedMs / 1000).toFixed(1)} s simulated, trace ${traceHash}`
@@ -96,9 +156,9 @@ export function reportText(report: Report, paint: (text: string, color: 'green' 
       (gap) => `${seconds(gap.atMs)}  the majority of the brokers was gone for ${inWords(gap.lastedMs)}`,
     ),
     ...expectations.map(
-      ({ expectation, isMet, evidence }) => `  ${mark(isMet)} ${expectation}: ${evidence.replaceAll('\n', '\n      ')}`,
+      (one) => `  ${markOf(one.isMet, paint)} ${one.expectation}: ${explanationOf(one).replaceAll('\n', '\n      ')}`,
     ),
-    ...warnings.map((warning) => `  ${paint('!', 'red')} ${warning}`),
+    ...troubleLines(report).map((warning) => `  ${paint('!', 'red')} ${warning}`),
     `${paint(verdict, verdict === 'passed' ? 'green' : 'red')}${reasonOf(report)}: ` +
       `${samples.acknowledged.toLocaleString('en')} of ${samples.sampled.toLocaleString('en')} samples acknowledged, ${how}`,
   ].join('\n');
@@ -116,10 +176,7 @@ export interface Suite {
 export function junitXml(reports: readonly Suite[]): string {
   const suites = reports.map(({ file, report: { name, faults, expectations, lastedMs } }) => {
     const cases = [
-      ...expectations.map(({ expectation, isMet, evidence }) => ({
-        name: expectation,
-        failure: isMet ? null : evidence,
-      })),
+      ...expectations.map((one) => ({ name: one.expectation, failure: one.isMet ? null : explanationOf(one) })),
       ...faults.map((fault) => ({
         name: fault.fault,
         failure: fault.state === 'done' && fault.touched === 0 ? (fault.error ?? 'touched nothing') : null,

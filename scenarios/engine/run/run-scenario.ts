@@ -8,6 +8,7 @@ import { describeError, VedetteError } from '../../../src/core/base/errors.ts';
 import type { Millis } from '../../../src/core/base/ids.ts';
 import { compileGlob } from '../../../src/core/data/model/names.ts';
 import { createRandom, type Random } from '../../../src/streams/random.ts';
+import { startProbes } from '../availability/probes.ts';
 import type { ExpectationName } from '../format/expectations.ts';
 import type { Scenario } from '../format/scenario.ts';
 import type { Step } from '../format/steps.ts';
@@ -20,15 +21,15 @@ import { receiveAlerts, usesAlerts } from './alerts.ts';
 import { startExporters } from './exporters.ts';
 import type { Facts, Mark } from './facts.ts';
 import { startRowWatcher } from './row-watcher.ts';
-import { type Begun, inject, lastsFor, operationOf } from './inject.ts';
+import { type Begun, inject, lastsFor, operationOf, skip } from './inject.ts';
 import { judge } from './judge.ts';
-import { watchMajority } from './majority.ts';
+import { type Gap, watchMajority } from './majority.ts';
 import { createOneAtATime } from './one-at-a-time.ts';
 import { createServices, saveChecks } from './services.ts';
 import { startReader } from './reader.ts';
 import { watchCluster } from './cluster-watch.ts';
 import { type ExpectationReport, type FaultReport, type Report, verdictOf } from './report.ts';
-import type { Effect, MachineChange, Stage } from './stage.ts';
+import { askStatus, type Effect, type MachineChange, type Stage } from './stage.ts';
 import { surprisesOf } from './surprises.ts';
 import { createTimeline, isIn } from './timeline.ts';
 import { sleep } from '../../../src/streams/time/sleep.ts';
@@ -73,8 +74,10 @@ export interface RunOptions {
   readonly tell?: (line: string) => void;
   /** Resolves if the run must end early. All faults are healed first. */
   readonly interrupted?: Promise<void>;
-  /** Records the faults. */
-  readonly recorder?: Pick<Recorder, 'fault'> | undefined;
+  /** Records the faults, and the statecharts of the agents. */
+  readonly recorder?: (Pick<Recorder, 'fault'> & Partial<Pick<Recorder, 'watch'>>) | undefined;
+  /** The indexes of steps that keep their time and name, but do nothing. */
+  readonly without?: readonly number[] | undefined;
 }
 
 /** @throws VedetteError when the cluster does not become ready, or the run was interrupted. */
@@ -126,7 +129,9 @@ async function startObservers(
 async function play(scenario: Scenario, given: Stage, options: RunOptions, running: Running): Promise<Report> {
   const { clock } = given;
   const model = isExpected(scenario, 'matches-model') ? createModel(clock) : null;
-  const { stage, gaps } = watchMajority(model === null ? given : tapStage(given, model));
+  const majority = watchMajority(model === null ? given : tapStage(given, model));
+  const { stage } = majority;
+  running.stops.push(majority.stop);
   const { tell = () => {} } = options;
   const random = createRandom(`${scenario.seed}/scenario`);
   const timeline = createTimeline();
@@ -141,18 +146,23 @@ async function play(scenario: Scenario, given: Stage, options: RunOptions, runni
     throw new VedetteError('UNAVAILABLE', `the cluster did not become ready\n${stage.warnings.slice(-5).join('\n')}`);
 
   await setConfig(stage, scenario.cluster.config);
+  if (scenario.cluster.zones.length > 0) await untilPlaced(stage);
+  const shards = await majority.begin();
   const { workload } = scenario;
   const examiner = model === null ? null : startExaminer(stage, model, random.fork('examiner'));
   running.stops.push(() => examiner?.stop());
   const exporters = await startExporters(stage, scenario, model, random);
   running.stops.push(() => exporters.forEach((exporter) => exporter.stop()));
   const services = createServices(stage, scenario);
+  const watcher = { changed: (change: MachineChange) => agentChanges.next(change), recorder: options.recorder };
   const hosts = Array.from({ length: workload.hosts }, (_, number) =>
-    createHost(stage, number, workload, random, (change) => agentChanges.next(change), services.probeOf),
+    createHost(stage, number, workload, random, watcher, services.probeOf),
   );
   running.stops.push(() => hosts.forEach((host) => host.crash()));
   for (const host of hosts) host.start();
-  const hasReported = () => hosts.every(({ rows }) => rows.some(({ ackedAt }) => ackedAt !== null));
+  const probes = isExpected(scenario, 'available') ? startProbes(stage, scenario, hosts, shards, random) : [];
+  running.stops.push(() => probes.forEach((probe) => probe.stop()));
+  const hasReported = () => [...hosts, ...probes].every(({ rows }) => rows.some(({ ackedAt }) => ackedAt !== null));
   if (!(await eventually(clock, READY_MS, hasReported)))
     throw new VedetteError('UNAVAILABLE', 'the hosts could not report before the first fault');
   const observers = await startObservers(stage, scenario, hosts, random, running);
@@ -173,6 +183,7 @@ async function play(scenario: Scenario, given: Stage, options: RunOptions, runni
       random.fork('clone'),
     );
   const ports = {
+    scenario,
     stage,
     random: random.fork('faults'),
     timeline,
@@ -203,7 +214,7 @@ async function play(scenario: Scenario, given: Stage, options: RunOptions, runni
     };
     occurrences.push(occurrence);
     try {
-      occurrence.begun = await inject(step, ports);
+      occurrence.begun = await (options.without?.includes(scenario.steps.indexOf(step)) ? skip : inject)(step, ports);
       const { effect, victims } = occurrence.begun;
       tell(`${step.text}${victims.length === 0 ? '' : ` → ${victims.join(' ')}`}`);
       let healing: Promise<void> | null = null;
@@ -255,7 +266,7 @@ async function play(scenario: Scenario, given: Stage, options: RunOptions, runni
   // ---------------------------------------------------------------- judgement
 
   tell('waiting until all samples are acknowledged');
-  const senders = [...hosts, ...exporters];
+  const senders = [...hosts, ...exporters, ...probes];
   for (const sender of senders) sender.finish();
   const isSettled = await eventually(clock, SETTLE_MS, () => senders.every((sender) => sender.isSettled));
   await eventually(clock, SETTLE_MS, () => stage.brokers.every(isServing));
@@ -276,6 +287,9 @@ async function play(scenario: Scenario, given: Stage, options: RunOptions, runni
     scenario,
     stage,
     hosts,
+    probes,
+    shards,
+    gaps: majority.gaps(),
     timeline,
     from,
     to,
@@ -289,35 +303,52 @@ async function play(scenario: Scenario, given: Stage, options: RunOptions, runni
     viewers: viewers(),
     cluster: cluster?.samples ?? [],
   };
-  const expectations: ExpectationReport[] = [];
-  for (const expectation of scenario.expect) expectations.push(await judge(facts, expectation));
-
   const epoch = clock.now() - clock.monotonic();
   for (const mark of all)
     options.recorder?.fault({ kind: mark.step.fault, on: mark.victims, from: epoch + mark.from, to: epoch + mark.to });
-  for (const step of left.keys())
-    if (step.isRequired && occurrences.every((occurrence) => occurrence.step !== step))
+  return reportOf(facts, epoch + from);
+}
+
+async function reportOf(facts: Facts, startedAt: Millis): Promise<Report> {
+  const { scenario, stage, hosts, timeline, occurrences, faults, gaps, from, to } = facts;
+  const expectations: ExpectationReport[] = [];
+  for (const expectation of scenario.expect) expectations.push(await judge(facts, expectation));
+  for (const step of scenario.steps)
+    if (step.when !== null && step.isRequired && occurrences.every((occurrence) => occurrence.step !== step))
       expectations.push({ expectation: `${step.text} begins`, isMet: false, evidence: 'its condition was never true' });
   const rows = hosts.flatMap((host) => host.rows);
   const acknowledged = rows.filter(({ ackedAt }) => ackedAt !== null).length;
   const machines: Record<string, { atMs: Millis; state: string | null }[]> = {};
   for (const { id, at, state } of timeline.changes) (machines[id] ??= []).push({ atMs: at - from, state });
   const trace = createHash('sha256').update(JSON.stringify([machines, rows, expectations, faults]));
+  const timeOf = (gap: Gap) => ({ atMs: gap.from - from, lastedMs: (gap.to ?? to) - gap.from });
   return {
     name: scenario.name,
     mode: stage.mode,
     seed: scenario.seed,
+    ...(scenario.chosen && { case: scenario.chosen.name }),
     verdict: verdictOf(faults, expectations),
     expectations,
     faults,
-    noMajority: gaps.map((gap) => ({ atMs: gap.from - from, lastedMs: (gap.to ?? to) - gap.from })),
+    noMajority: gaps.filter(({ group }) => group === 'control').map(timeOf),
+    stoppedShards: gaps.filter(({ group }) => group !== 'control').map((gap) => ({ shard: gap.group, ...timeOf(gap) })),
     warnings: surprisesOf(facts),
-    startedAt: epoch + from,
+    startedAt,
     samples: { sampled: rows.length, acknowledged },
-    lastedMs: clock.monotonic() - from,
+    lastedMs: stage.clock.monotonic() - from,
     machines,
     traceHash: trace.digest('hex').slice(0, 16),
   };
+}
+
+/** A new cluster places its shards before it knows the zones, and then moves them. A fault during these moves would test another layout. */
+async function untilPlaced(stage: Stage): Promise<void> {
+  await eventually(stage.clock, READY_MS, async () => {
+    const status = await askStatus(stage).catch(() => null);
+    return (
+      status !== null && status.brokers.every(({ zone }) => zone !== '') && status.shards.every(({ moving }) => !moving)
+    );
+  });
 }
 
 /** @throws VedetteError if the cluster does not accept the settings. */

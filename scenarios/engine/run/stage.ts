@@ -38,9 +38,12 @@ export interface MachineChange {
   readonly term?: number;
 }
 
+/** The faults that keep a broker's process from running. */
+export type ProcessFault = 'crash' | 'power-off' | 'stop' | 'pause' | 'wipe' | 'corrupt';
+
 /** A fault whose targets are known. */
 export type ResolvedFault =
-  | { readonly type: 'crash' | 'stop' | 'pause' | 'wipe' | 'corrupt'; readonly brokers: readonly string[] }
+  | { readonly type: ProcessFault; readonly brokers: readonly string[] }
   /** Copies the disk. Healing puts the copy back; the broker must be down then. */
   | { readonly type: 'copy'; readonly broker: string }
   | ({ readonly type: 'links' } & LinksFault)

@@ -1,4 +1,6 @@
 // Records the states of all statecharts during a run.
+import { cached } from '../../../src/core/base/cached.ts';
+import type { Millis } from '../../../src/core/base/ids.ts';
 import type { Clock } from '../../../src/streams/time/clock.ts';
 import { type Inspector, withTerm } from '../../../src/streams/charts/inspector.ts';
 import type { MachineChange } from './stage.ts';
@@ -57,6 +59,32 @@ export function isIn(paths: string | null, state: string): boolean {
   return paths
     .split(',')
     .some((path) => path === state || path.startsWith(`${state}.`) || path.split('.').includes(state));
+}
+
+export interface Span {
+  readonly from: Millis;
+  readonly to: Millis;
+}
+
+export const overlapMs = (one: Span, other: Span): Millis =>
+  Math.max(0, Math.min(one.to, other.to) - Math.max(one.from, other.from));
+
+/** For each Raft group, the times after its first election in which no member was its leader. The last one may end at `end`. */
+export function leaderlessSpans({ changes }: Timeline, end: Millis): Map<string, Span[]> {
+  const leaders = new Map<string, Set<string>>();
+  const spans = new Map<string, { from: Millis; to: Millis }[]>();
+  for (const { id, at, state } of changes) {
+    const [, kind, group = ''] = id.split('/');
+    if (kind !== 'raft') continue;
+    const leading = cached(leaders, group, () => new Set());
+    const own = cached(spans, group, () => []);
+    const last = own.at(-1);
+    if (isIn(state, 'leader')) {
+      if (leading.size === 0 && last !== undefined) last.to = at;
+      leading.add(id);
+    } else if (leading.delete(id) && leading.size === 0) own.push({ from: at, to: end });
+  }
+  return spans;
 }
 
 export const brokerOf = (machine: string): string => machine.split('/')[0] ?? '';

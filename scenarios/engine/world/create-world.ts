@@ -4,7 +4,7 @@ import { compilePath } from '../../../src/actors/base/api/http-path.ts';
 import { isReply } from '../../../src/actors/base/api/http-route.ts';
 import type { FetchJson } from '../../../src/actors/dashboard/cluster-routes.ts';
 import { faultyClient } from '../../../src/actors/base/faults/faulty-client.ts';
-import { createLinkFaults } from '../../../src/actors/base/faults/link-faults.ts';
+import { createLinkFaults, type LinkFaults } from '../../../src/actors/base/faults/link-faults.ts';
 import type { HistoryStore } from '../../../src/actors/storage/history/history-store.ts';
 import { remembered } from '../../../src/core/base/cached.ts';
 import { unavailable, VedetteError } from '../../../src/core/base/errors.ts';
@@ -53,6 +53,50 @@ function end(node: Machine): void {
   node.historyDisk = node.historyDisk.copy();
   breakConnections(node);
 }
+
+/** The machine closes no connection. Others give theirs up when their keepalives get no answer, or when the machine is back and resets them. */
+function powerOff(node: Machine, links: LinkFaults, clock: Clock): () => void {
+  const cuts = [links.inject(node.address, '*', { cut: true }), links.inject('*', node.address, { cut: true })];
+  const open = { breaks: new Set(node.breaks) };
+  node.breaks.clear();
+  node.running?.clock.revoke();
+  node.disk.crash();
+  end(node);
+  clock.after(KEEPALIVE_MS, () => breakConnections(open));
+  return () => {
+    breakConnections(open);
+    for (const cut of cuts) cut.lift();
+  };
+}
+
+const fetcherOf =
+  (machines: ReadonlyMap<BrokerId, Machine>): FetchJson =>
+  async (address, path, change) => {
+    const node = [...machines.values()].find(({ http }) => http === address);
+    const process = node?.running;
+    if (node === undefined || process === null || process === undefined || process.clock.paused)
+      throw unavailable(`${address} is silent`);
+    const url = new URL(path, 'http://world');
+    const method = change?.method ?? 'GET';
+    for (const route of routesOf(process)) {
+      const params = route.method === method ? compilePath(route.path, route.takesRest)(url.pathname) : null;
+      if (params === null) continue;
+      let breakIt = () => {};
+      const broken = new Promise<never>((_, reject) => (breakIt = () => reject(new Error(`${address} is gone`))));
+      node.breaks.add(breakIt);
+      try {
+        const request = { params, query: url.searchParams, headers: {}, body: change?.body };
+        const answer = await Promise.race([broken, route.handle(request)]);
+        return isReply(answer) ? { status: answer.status, body: answer.body } : { status: 200, body: answer };
+      } catch (error) {
+        if (!(error instanceof VedetteError)) throw error;
+        return { status: 500, body: { error: { code: error.code, message: error.message } } };
+      } finally {
+        node.breaks.delete(breakIt);
+      }
+    }
+    return { status: 404, body: null };
+  };
 
 export function createWorld(options: WorldOptions): World {
   const clock = createVirtualClock({ startMs: options.startMs ?? 1_700_000_000_000 });
@@ -173,33 +217,6 @@ export function createWorld(options: WorldOptions): World {
     end(node);
   }
 
-  const fetchJson: FetchJson = async (address, path, change) => {
-    const node = [...machines.values()].find(({ http }) => http === address);
-    const process = node?.running;
-    if (node === undefined || process === null || process === undefined || process.clock.paused)
-      throw unavailable(`${address} is silent`);
-    const url = new URL(path, 'http://world');
-    const method = change?.method ?? 'GET';
-    for (const route of routesOf(process)) {
-      const params = route.method === method ? compilePath(route.path, route.takesRest)(url.pathname) : null;
-      if (params === null) continue;
-      let breakIt = () => {};
-      const broken = new Promise<never>((_, reject) => (breakIt = () => reject(new Error(`${address} is gone`))));
-      node.breaks.add(breakIt);
-      try {
-        const request = { params, query: url.searchParams, headers: {}, body: change?.body };
-        const answer = await Promise.race([broken, route.handle(request)]);
-        return isReply(answer) ? { status: answer.status, body: answer.body } : { status: 200, body: answer };
-      } catch (error) {
-        if (!(error instanceof VedetteError)) throw error;
-        return { status: 500, body: { error: { code: error.code, message: error.message } } };
-      } finally {
-        node.breaks.delete(breakIt);
-      }
-    }
-    return { status: 404, body: null };
-  };
-
   async function until(what: string, condition: () => boolean, withinMs: Millis = 20_000): Promise<void> {
     const deadline = clock.monotonic() + withinMs;
     while (!condition()) {
@@ -227,10 +244,11 @@ export function createWorld(options: WorldOptions): World {
     rows,
     client,
     clientsOf,
-    fetchJson,
+    fetchJson: fetcherOf(machines),
     start,
     join,
     crash,
+    powerOff: (id) => powerOff(machine(id), links, clock),
     until,
     get snapshotsOffered() {
       return cables.snapshotsOffered;

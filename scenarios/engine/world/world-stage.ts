@@ -8,7 +8,7 @@ import type { BrowserConnection } from '../../../src/actors/dashboard/live/brows
 import type { BrokerId, Millis } from '../../../src/core/base/ids.ts';
 import { type ClockView, createClockView } from '../../../src/streams/time/clock-view.ts';
 import { createInspector, type Inspector } from '../../../src/streams/charts/inspector.ts';
-import { createRandom } from '../../../src/streams/random.ts';
+import { createRandom, type Random } from '../../../src/streams/random.ts';
 import { disturbClocks } from '../run/clocks.ts';
 import {
   type Effect,
@@ -19,6 +19,7 @@ import {
   type WebhookStatus,
   type StageBroker,
   effectOf,
+  together,
   type Viewer,
 } from '../run/stage.ts';
 import { followInspector } from '../run/timeline.ts';
@@ -62,6 +63,29 @@ function copyDisks(world: World, id: BrokerId, crash: (id: BrokerId) => void): E
       world.historyDisk(id).restore(history);
     },
   };
+}
+
+function startDashboard(world: World, random: Random, follow: (inspector: Inspector) => void): DashboardProcess {
+  const { clock } = world;
+  const own = createClockView(clock, { leaps: true });
+  const connections = new Subject<BrowserConnection>();
+  const inspector = createInspector({ clock: own });
+  const dashboard = createDashboard({
+    say: () => {},
+    warn: () => {},
+    seeds: world.addresses,
+    clients: world.clientsOf({ name: 'dashboard', clock: own }),
+    fetchJson: world.fetchJson,
+    connections,
+    processFigures: () => NO_FIGURES,
+    askSupervisor: null,
+    drawChart: async () => '',
+    clock: own,
+    random: random.fork(`dashboard/${clock.monotonic()}`),
+    inspector,
+  });
+  follow(inspector);
+  return { dashboard, clock: own, connections, breaks: new Set() };
 }
 
 export function createWorldStage(world: World, seed: string, webhooks: Webhooks, recorder?: Recorder): Stage {
@@ -123,9 +147,23 @@ export function createWorldStage(world: World, seed: string, webhooks: Webhooks,
   function crash(id: BrokerId): void {
     if (!world.isRunning(id)) return;
     world.crash(id);
+    died(id);
+    restartSoon(id);
+  }
+
+  function died(id: BrokerId): void {
     recorder?.died(id, clock.now());
     changes.next({ at: clock.monotonic(), id: `${id}/*`, state: null });
-    restartSoon(id);
+  }
+
+  function powerOff(ids: readonly BrokerId[]): Effect {
+    const switches: (() => void)[] = [];
+    function end(id: BrokerId): void {
+      switches.push(world.powerOff(id));
+      died(id);
+    }
+    const effect = down(ids, end, false);
+    return together([{ touched: () => 0, heal: () => switches.forEach((switchOn) => switchOn()) }, effect]);
   }
 
   /** Ends brokers, and keeps them down until the fault is healed. @param fresh true to restart them with empty disks. */
@@ -150,35 +188,12 @@ export function createWorldStage(world: World, seed: string, webhooks: Webhooks,
 
   function stop(id: BrokerId): void {
     world.stop(id, () => {
-      recorder?.died(id, clock.now());
-      changes.next({ at: clock.monotonic(), id: `${id}/*`, state: null });
+      died(id);
       if (!keptDown.has(id)) begin(id);
     });
   }
 
   let viewing: DashboardProcess | null = null;
-
-  function startDashboard(): DashboardProcess {
-    const own = createClockView(clock, { leaps: true });
-    const connections = new Subject<BrowserConnection>();
-    const inspector = createInspector({ clock: own });
-    const dashboard = createDashboard({
-      say: () => {},
-      warn: () => {},
-      seeds: world.addresses,
-      clients: world.clientsOf({ name: 'dashboard', clock: own }),
-      fetchJson: world.fetchJson,
-      connections,
-      processFigures: () => NO_FIGURES,
-      askSupervisor: null,
-      drawChart: async () => '',
-      clock: own,
-      random: random.fork(`dashboard/${clock.monotonic()}`),
-      inspector,
-    });
-    follow(inspector);
-    return { dashboard, clock: own, connections, breaks: new Set() };
-  }
 
   function applyToDashboard(how: 'crash' | 'pause'): Effect {
     const process = viewing;
@@ -194,7 +209,7 @@ export function createWorldStage(world: World, seed: string, webhooks: Webhooks,
     return {
       touched: () => 1,
       heal() {
-        viewing ??= startDashboard();
+        viewing ??= startDashboard(world, random, follow);
       },
     };
   }
@@ -213,6 +228,8 @@ export function createWorldStage(world: World, seed: string, webhooks: Webhooks,
       case 'crash':
       case 'wipe':
         return down(resolved.brokers as BrokerId[], crash, resolved.type === 'wipe');
+      case 'power-off':
+        return powerOff(resolved.brokers as BrokerId[]);
       case 'copy':
         return copyDisks(world, resolved.broker as BrokerId, crash);
       case 'stop':
@@ -254,7 +271,7 @@ export function createWorldStage(world: World, seed: string, webhooks: Webhooks,
     changes,
     async start() {
       for (const id of world.ids) begin(id);
-      viewing = startDashboard();
+      viewing = startDashboard(world, random, follow);
     },
     clientsOf: (caller) => world.clientsOf(caller),
     disconnect: (caller) => void links.reset(caller, '*'),

@@ -125,6 +125,8 @@ export interface World {
   /** The brokers that were removed from the cluster and have stopped. */
   readonly left: readonly BrokerId[];
   crash(id: BrokerId): void;
+  /** Ends the broker in silence, and loses its unsynced writes. @returns a function that brings the machine back, without a broker. */
+  powerOff(id: BrokerId): () => void;
   /** Shuts the broker down cleanly. */
   stop(id: BrokerId, done: () => void): void;
   /** Like SIGSTOP. Others notice when their keepalives get no answer. */

@@ -34,7 +34,7 @@ export interface FigurePorts {
   readonly promql: Pick<Promql, 'stepCache'>;
   readonly reader: Pick<Reader, 'figures'>;
   readonly log: Pick<BrokerLog, 'pendingBytes'>;
-  readonly raft: Pick<RaftGroups, 'groups'>;
+  readonly raft: Pick<RaftGroups, 'groups' | 'fitness'>;
   readonly peers: Pick<Peers, 'views' | 'dropped'>;
   readonly state: Pick<ControlState, 'brokers' | 'events'>;
   readonly queries: QueryFigures;
@@ -47,6 +47,7 @@ export function figuresOf({ ingest, shards, log, raft, peers, state, ...ports }:
   return {
     sessions: ingest.sessions,
     paceMs: ports.pacing.paceMs(),
+    patienceMs: raft.fitness.patienceMs(),
     sessionsWaiting: ports.pacing.waiting(),
     subscriptions: ports.subscriptions.count,
     ackedRows: ingest.ackedRows,

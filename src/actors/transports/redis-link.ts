@@ -1,5 +1,6 @@
 // Implements RedisLink with ioredis. Most of its automatic error handling is turned off. Otherwise it would queue commands without a
 // limit, repeat commands that may have been carried out, and write to a primary that was replaced.
+import { once } from 'node:events';
 import { Cluster, Command, Redis, type RedisOptions } from 'ioredis';
 import { describeError, invalidArgument } from '../../core/base/errors.ts';
 import type { RedisStorage } from '../../core/base/net/storage-url.ts';
@@ -43,6 +44,26 @@ export function createRedisLinks(storage: RedisStorage): OpenRedisLink {
     }
     return openLink(connect(storage, certificates, role, name), storage, role, events);
   };
+}
+
+/** Makes the first Sentinel that answers promote a replica. Only scenarios do this. */
+export async function askSentinelsToFailOver(storage: RedisStorage): Promise<void> {
+  const login = { username: storage.sentinelUsername, password: storage.sentinelPassword };
+  let failure: unknown;
+  for (const address of storage.addresses) {
+    const server: RedisStorage = { ...storage, ...login, mode: 'single', addresses: [address] };
+    const sentinel = connect(server, readCertificates(storage), 'primary', 'vedette-scenario');
+    try {
+      await once(sentinel, 'ready');
+      await sentinel.call('SENTINEL', 'FAILOVER', storage.master);
+      return;
+    } catch (error) {
+      failure = error;
+    } finally {
+      sentinel.disconnect();
+    }
+  }
+  throw failure;
 }
 
 type Certificates = Partial<Readonly<Record<(typeof PEM_FILES)[number], Buffer>>>;

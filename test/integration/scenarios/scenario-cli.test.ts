@@ -122,6 +122,26 @@ test('a folder runs with several seeds, and the output says how to repeat a fail
   assert.match(out, `2 of 4 runs passed\nto repeat: npx vedette scenario run '${folder}/a miss.yaml' --seed 4 `);
 });
 
+test('each:pair gives a table, which is the same on one core and on two', async () => {
+  const pairs = file(
+    'pairs.yaml',
+    `name: pairs
+cluster: { brokers: 3, shards: 1, replicas: 1 }
+workload: { hosts: 1, metrics: 1 }
+for: 2s
+steps: [{ at: 0s, fault: crash, target: each:pair }]
+expect: [{ nothing-lost: true }, { available: 1, within: 500ms }]
+`,
+  );
+  const { code, out, error } = await vedette('run', pairs, '--jobs', '2');
+  assert.is(code, 3, error);
+  assert.match(out, /✘ broker-\d,broker-\d {2}failed {3}no majority in control, shard-0/);
+  assert.match(out, '2 of 3 pairs stop a shard');
+  assert.match(out, 'cause: the failure needs step 1');
+  assert.match(out, /to repeat: .* --case 'broker-\d,broker-\d' /);
+  assert.is((await vedette('run', pairs, '--jobs', '1')).out, out);
+});
+
 test('fuzz saves the smallest run of a failing seed as a file, which fails again', async () => {
   const report = join(directory, 'fuzz.json');
   const quiet = await vedette('fuzz', '--seeds', '1..2', '--json', '--jobs', '2', '--report', report);

@@ -16,7 +16,7 @@ import {
   runOn,
   startServers,
 } from '../../../scenarios/engine/live/run-live.ts';
-import type { Scenario } from '../../../scenarios/engine/format/scenario.ts';
+import { type Scenario, scenario as scenarioFormat } from '../../../scenarios/engine/format/scenario.ts';
 import type { Recording } from '../../../src/actors/base/inspector/recording.ts';
 import { loadScenario } from '../../../scenarios/engine/run-files.ts';
 import { type Report, reportText } from '../../../scenarios/engine/run/report.ts';
@@ -104,6 +104,21 @@ test('scenarios run on real processes, and can be recorded', async () => {
     const blink = scenario.steps.slice(0, 1).map((step) => ({ ...step, atMs: 0, forMs: 0 }));
     passes(await runOn(attach, { ...scenario, steps: blink, forMs: 1, expect: [] }));
     await sendsNothing(servers);
+    const dark = scenarioFormat.read(
+      {
+        name: 'a broker loses power while Redis is paused',
+        cluster: { storage: 'redis' },
+        workload: { hosts: 1 },
+        for: '3s',
+        steps: [
+          { at: '0s', fault: 'power-off', target: 'follower', for: '2s' },
+          { at: '0s', fault: 'redis', kind: 'pause', for: '1s' },
+        ],
+        expect: [{ 'nothing-lost': true }, { 'redis-complete': true }, { available: 1, within: '10m' }],
+      },
+      [],
+    );
+    passes(await runOn(attach, await checkAttached(attach, dark)));
     for (const name of ['slow-disk', 'short-memory', 'redis-down', 'follower-crash', 'wiped-broker']) {
       const another = brief(patient(await loadScenario(`scenarios/${name}.yaml`)));
       checkLive(another, `${name}.yaml`, true);
@@ -122,7 +137,7 @@ test('steps that destroy data are refused on an existing cluster', async () => {
   const copy = await loadScenario('scenarios/old-copy.yaml');
   assert.throws(() => checkLive(copy, 'x.yaml', false), /old-copy broker-3 for 11s\): it destroys data/);
   const redis = await loadScenario('scenarios/redis-down.yaml');
-  assert.throws(() => checkLive(redis, 'x.yaml', false), /cluster\.storage: redis cannot be used with --attach/);
+  assert.throws(() => checkLive(redis, 'x.yaml', false), /this Redis was not started for the run/);
   assert.throws(() => checkLive({ ...redis, apply: ['a.yml'] }, 'x.yaml', false), /apply cannot be used with --attach/);
 });
 

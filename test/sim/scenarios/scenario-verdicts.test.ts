@@ -3,8 +3,9 @@
 // Scenarios that must not pass: each shows that an expectation can fail, and that the report gives the right reason.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { withCauses } from '../../../scenarios/engine/batch/cause.ts';
 import { type Scenario, scenario } from '../../../scenarios/engine/format/scenario.ts';
-import { junitXml, type Report } from '../../../scenarios/engine/run/report.ts';
+import { explanationOf, junitXml, type Report, reportText } from '../../../scenarios/engine/run/report.ts';
 import { createTimeline } from '../../../scenarios/engine/run/timeline.ts';
 import { simulate } from '../../../scenarios/engine/world/simulate.ts';
 
@@ -17,7 +18,7 @@ const evidenceOf = (report: Report, expectation: string): string => {
   const found = report.expectations.find((each) => each.expectation.startsWith(expectation));
   assert.ok(found !== undefined, `${expectation} was judged`);
   assert.not(found.isMet, `${expectation}: ${found.evidence}`);
-  return found.evidence;
+  return explanationOf(found);
 };
 
 test('a scenario cannot have more brokers than can create a cluster', () => {
@@ -88,6 +89,44 @@ test('without a quorum the run reports late acknowledgements and missing leaders
   assert.match(evidenceOf(report, 'host-offline'), /no host went offline/);
 });
 
+const FIVE = {
+  cluster: { brokers: 5, zones: ['a', 'a', 'b', 'b', 'c'] },
+  workload: { hosts: 6, metrics: 1 },
+  for: '5s',
+};
+
+test('a shard without a host counts for `available`, and is in the report whatever is expected', async () => {
+  const step = { at: '1s', target: ['broker-1', 'broker-3'], for: '3s' };
+  const expect = [{ available: 1, within: '2s' }];
+  for (const fault of [{ fault: 'crash' }, { fault: 'disk', kind: 'full' }]) {
+    const report = await run({ ...FIVE, steps: [{ ...step, ...fault }], expect });
+    assert.match(evidenceOf(report, 'available'), /\nthe probe of shard-0: \d late samples? from /);
+  }
+  const report = await run({ ...FIVE, steps: [{ ...step, fault: 'power-off' }] });
+  assert.match(
+    reportText(report, (text) => text),
+    '! shard-0 had no majority for 3 s, from 1 s\npassed',
+  );
+});
+
+test('a failure names the late hosts, and only the step that it needs', async () => {
+  const failing = read({
+    ...FIVE,
+    steps: [
+      { at: '1s', fault: 'power-off', target: 'zone:a' },
+      { at: '2s', fault: 'disk', kind: 'slow', delay: '5ms', target: 'broker-3' },
+    ],
+    expect: [{ available: 1, within: '1500ms' }],
+  });
+  const report = await withCauses(await simulate(failing), failing, (without) => simulate(failing, { without }));
+  const text = evidenceOf(report, 'available');
+  assert.match(text, /\nhost-\d in shard-\d: .*first sent to broker-[12]; its agent was awaiting for 2(\.\d+)? s/);
+  assert.match(text, 'the failure needs step 1 (`power-off zone:a`)');
+  assert.not.match(text, 'disk');
+  const [{ late, replay } = {}] = report.expectations;
+  assert.is(replay?.machine, `agent/${late?.[0]?.host}`);
+});
+
 test('without `after`, times count from each fault', async () => {
   const report = await run({
     steps: [
@@ -112,6 +151,7 @@ test('the report warns of a broker that never becomes ready again', async () => 
     steps: [{ at: '1s', fault: 'wipe', target: 'shard:0/leader' }],
   });
   assert.match(report.warnings.join(), /broker-\d did not become ready after the faults were healed/);
+  assert.match(report.warnings.join(), /shard-0 had no leader for/);
 });
 
 test('a fault without any effect makes the run invalid', async () => {

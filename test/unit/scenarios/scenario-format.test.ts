@@ -6,6 +6,7 @@ import * as assert from 'uvu/assert';
 import { planText } from '../../../scenarios/engine/format/plan.ts';
 import { scenario, scenarioSchema } from '../../../scenarios/engine/format/scenario.ts';
 import { readYaml } from '../../../scenarios/engine/yaml-file.ts';
+import type { Scenario } from '../../../scenarios/scenario.d.ts';
 import { typesOf } from '../../support/schema-types.ts';
 
 const parse = (text: string) => readYaml(text, 'x.yaml', (value, path) => scenario.read(value, path));
@@ -35,6 +36,33 @@ test('a plan is shown as a timeline', () => {
   assert.is(lines[2], '   10.000 s  ·······███······························  crash leader for 5s');
   assert.match(lines[5] ?? '', /when {2}broker-2\/raft\/control is candidate: pause broker-2 for 2s/);
   assert.is(lines.at(-2), '     expects  leader-within: 2s, after: the-crash');
+});
+
+// The compiler checks these.
+test('the type takes what the manual shows, and refuses misspelt targets and functions', () => {
+  const valid: Scenario = {
+    name: 'x',
+    seed: 7,
+    cluster: { zones: ['a', 'b', 'c'] },
+    for: '1m30s',
+    rules: { busy: { metric: 'scenario.load', fn: 'p99', threshold: 1 } },
+    steps: [
+      { at: '1s', fault: 'metric', target: 'agent:host-1', metric: 'm', value: '80 %', to: '4 GiB', for: '1s' },
+      { at: '1s', fault: 'power-off', target: ['zone:a', 'each:broker', 'shard:0/leader'] },
+      { at: '1s', fault: 'network', target: 'broker-1<->leader', delay: '1s' },
+      { at: '1s', fault: 'clock', target: 'follower', skew: '-30s' },
+    ],
+  };
+  assert.is(scenario.read(valid, []).steps.length, 4);
+  const wrong: Scenario[] = [
+    // @ts-expect-error: leader
+    { name: 'x', steps: [{ at: '1s', fault: 'crash', target: 'leeder' }] },
+    // @ts-expect-error: broker-2
+    { name: 'x', steps: [{ at: '1s', fault: 'network', target: 'broker-1->brokr-2', delay: '1s' }] },
+    // @ts-expect-error: p99
+    { name: 'x', rules: { busy: { metric: 'scenario.load', fn: 'p98', threshold: 1 } } },
+  ];
+  for (const one of wrong) assert.throws(() => scenario.read(one, []));
 });
 
 test('errors name the line and the field, and suggest a valid word', () => {
@@ -124,6 +152,13 @@ test('errors name the line and the field, and suggest a valid word', () => {
       `${head}  - { at: 1s, fault: membership, kind: add, target: broker-2 }`,
       /target must be a new broker, such as broker-4/,
     ],
+    [`${head}  - { at: 1s, fault: power-off, target: zone:a }`, /target is zone:a, which needs a zone for each broker/],
+    [
+      `${head}  - { at: 1s, fault: power-off, target: zone:d }\ncluster: { zones: [a, a, b] }`,
+      /^x\.yaml:3: .*is zone:d, which does not exist; the zones are a, b/,
+    ],
+    [`${head}  - { at: 1s, fault: crash, target: each:pairs }`, /did you mean each:pair\?/],
+    [`${head}  - { at: 1s, fault: crash, target: [each:pair, each:broker] }`, /a scenario can have only one kind/],
     ['name: x\ncluster: { shards: 3 }', /cluster\.shards must be a power of two, not 3/],
     ['for: 5s', /^x\.yaml:1: name is missing/],
   ];

@@ -6,7 +6,8 @@
 //    "transitions": [[id, event, from, to, µs since the last one, the term if there is one], …]
 //    "messages":    [[from, to, type, term, µs since the last one was sent, µs under way or -1], …]
 //    "faults":      [[kind, from µs, to µs, process, …], …],  "messagesLeftOut": 0,
-//    "failures":    [[expectation, evidence, µs], …],  "noMajority": [[from µs, to µs], …]}        both may be missing
+//    "failures":    [[expectation, evidence, µs, the machine if there is one], …]                  may be missing
+//    "noMajority":  [[from µs, to µs, the group if it is a shard], …]}                             may be missing
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { invalidArgument, systemCode } from '../../../core/base/errors.ts';
 import { checkJsonSize } from '../../../core/base/text/json-size.ts';
@@ -53,6 +54,7 @@ export function encodeRecording(recording: Recording): Uint8Array {
       return step;
     };
   };
+  const optional = (value: string | undefined): number[] => (value === undefined ? [] : [text(value)]);
   const [transitionStep, messageStep] = [steps(), steps()];
   const machines = recording.machines.map(({ id, kind, machine }) => [text(id), text(kind), text(machine)]);
   const transitions = recording.transitions.map((transition) => [
@@ -74,8 +76,17 @@ export function encodeRecording(recording: Recording): Uint8Array {
     title,
     fromMs: from,
     toMs: to,
-    failures: recording.failures?.map((one) => [text(one.expectation), text(one.evidence), micros(one.at - from)]),
-    noMajority: recording.noMajority?.map((gap) => [micros(gap.from - from), micros(gap.to - from)]),
+    failures: recording.failures?.map((one) => [
+      text(one.expectation),
+      text(one.evidence),
+      micros(one.at - from),
+      ...optional(one.machine),
+    ]),
+    noMajority: recording.noMajority?.map((gap) => [
+      micros(gap.from - from),
+      micros(gap.to - from),
+      ...optional(gap.group),
+    ]),
     texts: [...texts.keys()],
     charts,
     machines,
@@ -100,14 +111,16 @@ export function decodeRecording(bytes: Uint8Array, path: string): Recording {
   if (!hasAllLists(stored)) throw damaged(path);
   const { title, charts, fromMs: from, toMs: to, texts, messagesLeftOut } = stored;
   const text = (index: number | undefined): string => texts[index ?? -1] ?? '';
-  const failures = stored.failures?.map(([name, why, at = 0]) => ({
+  const failures = stored.failures?.map(([name, why, at = 0, machine]) => ({
     expectation: text(name),
     evidence: text(why),
     at: from + at / 1000,
+    ...(machine !== undefined && { machine: text(machine) }),
   }));
-  const noMajority = stored.noMajority?.map(([began = 0, ended = 0]) => ({
+  const noMajority = stored.noMajority?.map(([began = 0, ended = 0, group]) => ({
     from: from + began / 1000,
     to: from + ended / 1000,
+    ...(group !== undefined && { group: text(group) }),
   }));
   let [transitionAt, sent] = [from, from];
   return {

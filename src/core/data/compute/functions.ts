@@ -31,6 +31,8 @@ const functions = new Map<string, ReduceFunction>([
   ...Object.entries(QUANTILES).map(([name, quantile]) => [name, { name, kind: 'quantile', quantile }] as const),
 ]);
 
+export const FUNCTION_NAMES = [...functions.keys()];
+
 /** Names that other programs use for these functions. */
 const OTHER_NAMES: Readonly<Record<string, string>> = { mean: 'avg', average: 'avg', median: 'p50' };
 
@@ -38,7 +40,7 @@ function similarFunction(name: string): string | undefined {
   const word = name.toLowerCase();
   if (Object.hasOwn(OTHER_NAMES, word)) return OTHER_NAMES[word];
   const percent = /^p(\d\d?(?:\.\d+)?)$/.exec(word)?.[1];
-  if (percent === undefined) return nearest(word, [...functions.keys()]);
+  if (percent === undefined) return nearest(word, FUNCTION_NAMES);
   const distance = ([, quantile]: readonly [string, number]) => Math.abs(quantile - Number(percent) / 100);
   return Object.entries(QUANTILES).reduce((best, entry) => (distance(entry) < distance(best) ? entry : best))[0];
 }
@@ -47,8 +49,10 @@ function similarFunction(name: string): string | undefined {
 export function parseFunction(name: string, field = 'fn'): ReduceFunction {
   const found = functions.get(name);
   if (found !== undefined) return found;
-  const names = [...functions.keys()];
   const near = similarFunction(name);
   const hint = near === undefined ? '.' : `; did you mean ${near}?`;
-  throw invalidArgument(field, `unknown function ${JSON.stringify(name)}${hint} The functions are ${names.join(', ')}`);
+  throw invalidArgument(
+    field,
+    `unknown function ${JSON.stringify(name)}${hint} The functions are ${FUNCTION_NAMES.join(', ')}`,
+  );
 }

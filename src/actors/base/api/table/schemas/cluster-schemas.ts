@@ -123,6 +123,11 @@ const BrokerFigures = z.object({
   paceMs: count.describe(
     'The mean time between two batches of an agent while the broker slows its agents; 0 otherwise.',
   ),
+  patienceMs: count
+    .exactOptional()
+    .describe(
+      'The time for which a leader may be silent, while this broker has lately lacked processor time; 0 otherwise. 0.6.0 omits it.',
+    ),
   sessionsWaiting: count.describe('Agents that wait for their turn to send.'),
   subscriptions: count,
   ackedRows: count,

@@ -82,8 +82,10 @@ const Recording = z.object({
   transitions: z.array(RecordedTransition),
   messages: z.array(Message),
   faults: z.array(z.object({ kind: text, on: texts, from: time, to: time })),
-  failures: z.array(z.object({ expectation: text, evidence: text, at: time })).exactOptional(),
-  noMajority: z.array(z.object({ from: time, to: time })).exactOptional(),
+  failures: z
+    .array(z.object({ expectation: text, evidence: text, at: time, machine: text.exactOptional() }))
+    .exactOptional(),
+  noMajority: z.array(z.object({ from: time, to: time, group: text.exactOptional() })).exactOptional(),
   messagesLeftOut: count.describe('The number of messages that did not fit into the recording.'),
 });
 
