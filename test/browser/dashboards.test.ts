@@ -85,6 +85,7 @@ test('a save that has failed, or whose answer was lost, is tried again and adds 
   await page.getByText('The change is not confirmed').waitFor();
   await press('Save');
   await page.waitForURL('**/dashboards/twice');
+  await page.locator('.dashboard .legend span').first().waitFor();
   assert.is((await send<Json<'Dashboard'>>('GET', 'dashboards/twice')).panels.length, 1);
   await page.unrouteAll({ behavior: 'ignoreErrors' });
   await send('DELETE', 'dashboards/twice');
