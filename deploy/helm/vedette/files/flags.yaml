@@ -95,6 +95,7 @@ dashboard:
   - allow-user
   - listen
   - public-host
+  - allow-origin
   - domain
   - acme-url
   - acme-listen
