@@ -60,24 +60,24 @@ export const later = (a: Millis | null, b: Millis | null): Millis | null =>
   a === null || b === null ? (a ?? b) : Math.max(a, b);
 
 /** A series in the window, in the series store, or in both. */
-export interface FoundSeries {
+export interface SeriesInMemory {
   readonly definition: SeriesDefinition;
   readonly inRows: MemorySeries | null;
   readonly inRecords: MemorySeries | null;
 }
 
-const onlyInRecords = (series: MemorySeries): FoundSeries => ({
+const onlyInRecords = (series: MemorySeries): SeriesInMemory => ({
   definition: series.definition,
   inRows: null,
   inRecords: series,
 });
 
-export function* seriesOf({ id, rows, records }: FoundHost): Work<FoundSeries[]> {
+export function* seriesOf({ id, rows, records }: FoundHost): Work<SeriesInMemory[]> {
   const inRows = rows.seriesOf(id);
   if (inRows.length === 0) return yield* mapped(records.seriesOf(id), 3, onlyInRecords);
   const merge = yield* mergeWith(records.seriesOf(id));
   const merged = inRows.map(
-    (one): FoundSeries => ({ definition: one.definition, inRows: one, inRecords: merge.take(one) }),
+    (one): SeriesInMemory => ({ definition: one.definition, inRows: one, inRecords: merge.take(one) }),
   );
   yield 100 * merged.length;
   return merged.concat(yield* mapped(merge.rest(), 3, onlyInRecords));
@@ -91,7 +91,7 @@ export interface SeriesParts {
   readonly stored: TimesAndValues | null;
 }
 
-export function partsOf({ definition, inRows, inRecords }: FoundSeries, range: TimeRange): SeriesParts {
+export function partsOf({ definition, inRows, inRecords }: SeriesInMemory, range: TimeRange): SeriesParts {
   const rows = inRows?.read(range);
   return {
     definition,

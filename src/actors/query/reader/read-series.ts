@@ -9,7 +9,7 @@ import { between, filtered, type TimesAndValues } from '../../../core/data/serie
 import type { SelectedInMemory, StoreQuery } from '../../../core/data/series/store.ts';
 import { type Pace, runPaced } from '../../../streams/run-work.ts';
 import { FileStore, leftForMemory, queryForFiles, type SelectedInFiles, type SeriesInFiles } from './file-store.ts';
-import { BATCH_SERIES, findHosts, type FoundHost, type FoundSeries, later, matchingHosts } from './find-series.ts';
+import { BATCH_SERIES, findHosts, type FoundHost, type SeriesInMemory, later, matchingHosts } from './find-series.ts';
 import { missingAt, partsOf, type SeriesParts, seriesOf } from './find-series.ts';
 import { copyOf, promqlSamplesOf, withGuessedEnds } from './join-samples.ts';
 import { type Merge, mergeWith } from './merge-series.ts';
@@ -48,7 +48,7 @@ interface ShardRead {
 /** A host whose series come from the files, in batches. */
 interface Joining {
   readonly host: FoundHost;
-  readonly inMemory: Merge<FoundSeries>;
+  readonly inMemory: Merge<SeriesInMemory>;
   /** What is read from memory. */
   readonly range: TimeRange;
   /** An import may have replaced values of this range, and only the files and the log know of it. */
@@ -197,7 +197,7 @@ class SampleRead {
     return joined;
   }
 
-  #read(series: FoundSeries, range: TimeRange): SeriesParts {
+  #read(series: SeriesInMemory, range: TimeRange): SeriesParts {
     const parts = partsOf(series, range);
     this.#figures.memorySamples += (parts.rows?.times.length ?? 0) + (parts.stored?.times.length ?? 0);
     return parts;

@@ -9,7 +9,7 @@ import { identityHash, isInGroup } from '../../../core/data/series/series-index.
 import { each, type Work } from '../../../core/base/work.ts';
 import type { MemorySeries } from '../../../core/data/series/store.ts';
 import type { WindowColumn, WindowRead } from '../../cluster/shard/shard.ts';
-import { findHosts, type FoundSeries, missingAt, missingNow, partsOf, seriesOf } from './find-series.ts';
+import { findHosts, type SeriesInMemory, missingAt, missingNow, partsOf, seriesOf } from './find-series.ts';
 import { measuredOf } from './join-samples.ts';
 import type { ReadableShard, RowQuery, TimeRange } from './reader.ts';
 
@@ -58,7 +58,7 @@ const hashOf = remembered(identityHash);
 
 /** The times of the rows of one page. Each series that is read can only make the page shorter, so the later ones are read only up to its end. */
 function* firstTimes(
-  all: readonly FoundSeries[],
+  all: readonly SeriesInMemory[],
   { startMs, endMs, maxRows }: RowQuery,
 ): Work<Pick<WindowRead, 'timestamps' | 'more'>> {
   const range = { startMs, endMs };

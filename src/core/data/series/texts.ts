@@ -90,7 +90,7 @@ export function listIndexed<Series>(
       isAdded = true;
       if (!unlisted.delete(host)) return unlisted.size === 0;
       texts.addHost(host);
-      // All hosts have the same name of a label.
+      // Every host adds only the name `instance`, so one host is enough.
       if (texts.listed === null) unlisted.clear();
       return unlisted.size === 0;
     });

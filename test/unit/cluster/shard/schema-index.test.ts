@@ -6,13 +6,17 @@ import { SchemaIndex } from '../../../../src/actors/cluster/shard/window/schema-
 import { createHotWindow, type WritableWindow } from '../../../../src/actors/cluster/shard/window/hot-window.ts';
 import { createWindowBudget } from '../../../../src/actors/cluster/shard/window/window-budget.ts';
 import type { HostId } from '../../../../src/core/base/ids.ts';
-import { finish } from '../../../../src/core/base/work.ts';
+import { finish, type Work } from '../../../../src/core/base/work.ts';
+import { nativeReduce } from '../../../../src/actors/base/stores/native-functions.ts';
+import { plan } from '../../../../src/actors/query/reader/plan.ts';
+import { parseFunction } from '../../../../src/core/data/compute/functions.ts';
+import { reduce } from '../../../../src/core/data/compute/reduce.ts';
 import { matchSeries, seriesKey } from '../../../../src/core/data/model/names.ts';
 import { predicateOf, type SeriesPredicate } from '../../../../src/core/data/series/predicate.ts';
 import { Texts } from '../../../../src/core/data/series/texts.ts';
 import { series } from '../../../support/fake-shard.ts';
 import { fc } from '../../../support/fast-check.ts';
-import { hostRows } from '../../../support/rows.ts';
+import { emptyStore, hostRows } from '../../../support/rows.ts';
 
 const test = suite('schema index');
 const ALWAYS = { startMs: 0, endMs: Number.MAX_SAFE_INTEGER };
@@ -98,6 +102,56 @@ test('a range has its rows, also if they came late or went into an earlier chunk
     }),
     { numRuns: 100 },
   );
+});
+
+const MANY = Array.from({ length: 400 }, (_, at) => `${at}`);
+
+/** Runs work to its end, and `meanwhile` at one of its pauses. @returns null if it has no such pause. */
+function interrupted<Result>(work: Work<Result>, pause: number, meanwhile: () => void): Result | null {
+  for (let count = 0; count <= pause; count++) if (work.next().done) return null;
+  meanwhile();
+  return finish(work);
+}
+
+test('an aggregate has all series of a schema that leaves the index of another shard during a pause', () => {
+  const request = { fn: parseFunction('count'), metrics: ['program'], hosts: [], labels: {}, by: [], top: null };
+  const recent = { ...request, startMs: 50, endMs: 150, stepMs: null };
+  for (const live of [MANY, ['1']])
+    for (let pause = 0; ; pause++) {
+      const budget = createWindowBudget(() => 1e9);
+      const [first, second] = [createHotWindow(budget), createHotWindow(budget)];
+      addRow(first, 'a', MANY, 1);
+      addRow(second, 'b', live, 100);
+      const earlier = budget.read(0, 100);
+      finish(budget.evictBefore(2));
+      const shards = [first, second].map((window, id) => ({ id, window, series: emptyStore(), hosts: new Map() }));
+      const planned = interrupted(plan(recent, shards, budget.read(50, 150), budget.numbers), pause, () => {
+        earlier.release();
+        // This schema may get the number of the one that has left.
+        addRow(first, 'a', [], 101);
+      });
+      if (planned === null) break;
+      assert.is((nativeReduce ?? reduce)(planned.job).cells[0], live.length);
+    }
+});
+
+test('a schema that takes over the number of another one during a pause does not lend it its columns', () => {
+  for (let pause = 0; ; pause++) {
+    const budget = createWindowBudget(() => 1e9);
+    const window = createHotWindow(budget);
+    addRow(window, 'a', ['1', '2'], 1);
+    const found = interrupted(
+      window.select({ hosts: HOSTS, wanted: predicateOf(['program{name=1}']), ...ALWAYS }),
+      pause,
+      () => {
+        finish(budget.evictBefore(2));
+        addRow(window, 'b', ['2', '1'], 2);
+        addRow(window, 'a', ['1', '2'], 3);
+      },
+    );
+    if (found === null) break;
+    for (const one of found.seriesOf('a' as HostId)) assert.equal(one.definition.labels, { name: '1' });
+  }
 });
 
 test('the index gives all its memory back', () => {

@@ -22,7 +22,7 @@ function hostsOf(store: SeriesStore, query: StoreQuery): Map<HostId, SeriesHost>
   return hosts;
 }
 
-export function* selectSeries(store: SeriesStore, query: StoreQuery): Work<SelectedInMemory> {
+export function* selectFromStore(store: SeriesStore, query: StoreQuery): Work<SelectedInMemory> {
   const hosts = hostsOf(store, query);
   const found = new Map<HostId, MemorySeries[]>();
   const [only] = hosts.size === 1 ? hosts.values() : [];
@@ -40,7 +40,7 @@ export function* selectSeries(store: SeriesStore, query: StoreQuery): Work<Selec
   };
 }
 
-export function* listSeries(store: SeriesStore, query: StoreQuery, texts: Texts): Work<void> {
+export function* listFromStore(store: SeriesStore, query: StoreQuery, texts: Texts): Work<void> {
   const hosts = hostsOf(store, query);
   if (hosts.size === 0) return;
   const unlisted = new Set([...hosts.keys()].filter((host) => texts.lacksHost(host)));

@@ -17,7 +17,7 @@ import type { SelectedInMemory, StoreQuery } from '../../../../core/data/series/
 import type { Texts } from '../../../../core/data/series/texts.ts';
 import type { Work } from '../../../../core/base/work.ts';
 import type { RecordStore } from '../shard.ts';
-import { listSeries, selectSeries } from './select-series.ts';
+import { listFromStore, selectFromStore } from './select-series.ts';
 import { isImpossible } from '../../../../core/base/trusted-time.ts';
 import { type ChainSlots, SampleChain } from './sample-chain.ts';
 import type { SeriesLimits, SeriesUse } from './series-limits.ts';
@@ -84,11 +84,11 @@ export class SeriesStore implements RecordStore {
   }
 
   select(query: StoreQuery): Work<SelectedInMemory> {
-    return selectSeries(this, query);
+    return selectFromStore(this, query);
   }
 
   list(query: StoreQuery, texts: Texts): Work<void> {
-    return listSeries(this, query, texts);
+    return listFromStore(this, query, texts);
   }
 
   hostIds(): Iterable<HostId> {

@@ -18,7 +18,7 @@ import type { HotWindow, WindowColumn, WindowRead } from '../shard.ts';
 import type { Chunk, ChunkOwner } from './chunk.ts';
 import { readFrames } from './read-frames.ts';
 import type { SchemaIndex } from './schema-index.ts';
-import { listSeries, selectSeries } from './select-series.ts';
+import { listFromWindow, selectFromWindow } from './select-series.ts';
 import type { WindowBudget } from './window-budget.ts';
 
 /** Rows can be added only to this many of a host's newest chunks. */
@@ -229,8 +229,8 @@ export function createHotWindow(budget: WindowBudget): WritableWindow {
 function forQueries(current: () => Contents): Omit<HotWindow, 'bytes'> {
   const chunksIn = (host: HostId, range: TimeRange) => current().hosts.get(host)?.chunksIn(range) ?? [];
   return {
-    select: (query) => selectSeries(current, query),
-    list: (query, texts) => listSeries(current(), query, texts),
+    select: (query) => selectFromWindow(current, query),
+    list: (query, texts) => listFromWindow(current(), query, texts),
     hostIds: () => current().hosts.keys(),
     has: (host) => current().hosts.has(host),
     newest(host) {

@@ -9,7 +9,7 @@ import type { Schema, SeriesDefinition } from '../../../../core/data/model/frame
 import type { SeriesPredicate } from '../../../../core/data/series/predicate.ts';
 import { type Indexed, SeriesIndex } from '../../../../core/data/series/series-index.ts';
 
-/** A schema has fewer columns. */
+/** Every schema has fewer columns than this. */
 const COLUMNS = 2 ** 16;
 /** A place is one number, because there are millions of them. */
 export const schemaNumberOf = (place: number): number => Math.floor(place / COLUMNS);

@@ -69,7 +69,7 @@ function* findUsed({ hosts, index }: WindowContents, query: StoreQuery): Work<Us
 }
 
 /** @param current a snapshot may replace the contents during a query. The series are then found in the old ones, and read from the new ones. */
-export function* selectSeries(current: () => WindowContents, query: StoreQuery): Work<SelectedInMemory> {
+export function* selectFromWindow(current: () => WindowContents, query: StoreQuery): Work<SelectedInMemory> {
   const contents = current();
   const known = new Set(query.hosts.filter((host) => contents.hosts.has(host)));
   const used = (yield* contents.index.hasAny(query.wanted))
@@ -100,7 +100,7 @@ export function* selectSeries(current: () => WindowContents, query: StoreQuery):
   };
 }
 
-export function* listSeries(contents: WindowContents, query: StoreQuery, texts: Texts): Work<void> {
+export function* listFromWindow(contents: WindowContents, query: StoreQuery, texts: Texts): Work<void> {
   if (texts.listed === 'instance' && !(yield* contents.index.hasAny(query.wanted))) return;
   const hasRows = (host: HostId) => (contents.hosts.get(host)?.chunksIn(query).length ?? 0) > 0;
   const unlisted = new Set(query.hosts.filter((host) => texts.lacksHost(host) && hasRows(host)));
