@@ -149,6 +149,17 @@ for (const [seed, memoryBytes] of [1e9, 1e9, 600_000].entries())
     }
   });
 
+test('the past has the records and the rows of a host in the order of the log', async () => {
+  const { world } = await open();
+  for (const time of count(10)) await commit(world, hostRows('steady', CPU, [time], [time]));
+  await commit(world, sampleRecord('web-1', CPU, [[0, 90, 0]]));
+  await commit(world, sampleRecord('web-1', CPU, [[0, 100, 1]]));
+  await commit(world, hostRows('web-1', CPU, [100], [2]));
+  await commit(world, hostRows('web-1', CPU, [110], [3]));
+  const samples = samplesOf(await read(world, { hostIds: ['web-1'], backfillMs: 60_000 }));
+  assert.deepEqual(samples, ['web-1 cpu 90 0', 'web-1 cpu 100 1', 'web-1 cpu 100 2', 'web-1 cpu 110 3']);
+});
+
 test('the past has the changes of hosts, each once', async () => {
   const { world, shard } = await open();
   const host = 'web-1' as HostId;

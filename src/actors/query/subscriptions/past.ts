@@ -9,6 +9,8 @@
 //      can continue there.
 //   2. Memory gives a host's rows only if it has as many between their times as the entries have. With fewer, some have left; with more,
 //      other entries have rows of these times, too.
+//   3. The samples of a host keep the order of the log. A step puts all rows from memory first, so a host that has both wanted rows and wanted
+//      records in the step is read from the log.
 import type { HostId, LogIndex, Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import type { AppliedEntry } from '../../../core/data/model/frame.ts';
@@ -105,13 +107,17 @@ export class Past {
     const { selection } = this.#ports;
     const { contents, hosts } = this.#shard;
     const step: Step = { after, through, pieces: [], bytes: 0, rows: 0, fromMemory: new Set(), toRead: new Set() };
+    const withRecords = new Set<HostId>();
     for (const [host, records] of contents.records) {
       if (!selection.wantsHost(host)) continue;
       const { ofRecord } = selection.filterOf(host, hosts);
       const { indexes, values: hashes } = records.slice(step);
       indexes.forEach((index, at) => {
-        const schema = step.toRead.has(index) ? undefined : this.#shard.findSchema(hashes[at] ?? '');
-        if (schema === undefined || ofRecord.wants(schema)) step.toRead.add(index);
+        if (step.toRead.has(index) && withRecords.has(host)) return;
+        const schema = this.#shard.findSchema(hashes[at] ?? '');
+        if (schema !== undefined && !ofRecord.wants(schema)) return;
+        step.toRead.add(index);
+        withRecords.add(host);
       });
     }
     for (const [host, rows] of contents.rows) {
@@ -121,7 +127,9 @@ export class Past {
       if (times.length === 0) continue;
       step.rows += times.length;
       const frames = (hosts.get(host)?.forgottenIndex ?? 0) > after ? null : this.#framesAt(host, times);
-      if (frames === null) for (const index of indexes) step.toRead.add(index);
+      const isWanted = (frame: UnreadRows) => selection.filterOf(host, hosts).ofRows(frame) !== null;
+      const needsLog = frames === null || (withRecords.has(host) && frames.some(isWanted));
+      if (needsLog) for (const index of indexes) step.toRead.add(index);
       else this.#addFrames(step, host, frames);
     }
     return step;
