@@ -56,7 +56,7 @@ class Summaries {
     const size_t count = headers * columns_;
     Shelf shelf;
     if (const auto known = kept_.find(key); known != kept_.end()) {
-      // A job that is not right may list a slab twice.
+      // If an invalid job lists a slab twice, only the first entry gets the shelf: moving it would leave that pointer dangling.
       if (known->second.used == jobs_) return nullptr;
       bytes_ -= BytesOf(known->second.summaries.size());
       if (known->second.filling == slab.Filling()) shelf = std::move(known->second);

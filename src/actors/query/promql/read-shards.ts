@@ -20,6 +20,7 @@ import type { Clock } from '../../../streams/time/clock.ts';
 import { createPace, runPaced } from '../../../streams/run-work.ts';
 import type { HostSamples, HostSeries, HostWindows, ReadableShard, Reader } from '../reader/reader.ts';
 import type { SampleSet, SeriesSet, SummarizedSamples } from '../reader/reader.ts';
+import { despiteEviction } from '../reader/sources.ts';
 import { addHostSeries, type HostSeriesRequest, matchesEither } from './host-series.ts';
 import { readLabelList } from './label-lists.ts';
 import { isLabelList } from './list-selections.ts';
@@ -52,13 +53,8 @@ export type ReadShards = (
 
 export function createReadShards(ports: ReadShardsPorts): ReadShards {
   const read = createReadOnce(ports);
-  return async (shards, selection, signal) => {
-    const floors = ports.reader.evictionMark(shards);
-    const found = await read(shards, selection, signal);
-    // Memory evicts a slab at a time, so samples may leave it after the files were asked for less. The files have them, too.
-    const wereEvicted = found.missingThroughMs !== null && ports.reader.evictionMark(shards) !== floors;
-    return wereEvicted && ports.reader.hasAll(shards, rangeOf(selection)) ? read(shards, selection, signal) : found;
-  };
+  return (shards, selection, signal) =>
+    despiteEviction(ports.reader, shards, rangeOf(selection), () => read(shards, selection, signal));
 }
 
 function createReadOnce({ clock, reader }: ReadShardsPorts): ReadShards {
@@ -85,10 +81,10 @@ async function readInParts(request: HostSeriesRequest): Promise<ShardsResult | n
   if (count >= steps.count) return null;
   const laterSteps = { startMs: timeOf(steps, count), stepMs: steps.stepMs, count: steps.count - count };
   const newer = await readSteps({ ...request, selection: { ...selection, steps: laterSteps, mayReuse: true } });
-  // Otherwise the earlier samples might change some step.
+  // The parts can be joined only if each newer step depends on nothing but the samples in its own window.
   if (!newer.mayKeep) return null;
   const older = await readSteps({ ...request, selection: { ...selection, steps: { ...steps, count } } }, true);
-  // Memory has some of what the files lack.
+  // If the files lack samples that memory still has, a read of the whole range gives a more complete answer.
   if ((older.missingThroughMs ?? afterMs) > afterMs) return null;
   const kept = await runPaced(keyedSeries(older.series), pace);
   const added = await runPaced(keyedSeries(newer.series), pace);

@@ -22,14 +22,7 @@ import type { ReadableShard, Reader, SampleQuery, SeriesSet, TimeRange } from '.
 import { reduceWithFiles } from './reduce-files.ts';
 import { readWindows, reducesAfter } from './reduce-windows.ts';
 import { countGroups, onlyGroup } from './series-groups.ts';
-import {
-  despiteEviction,
-  evictedThrough,
-  evictionMark,
-  filesOrMemory,
-  hostsInMemory,
-  type Sources,
-} from './sources.ts';
+import { despiteEviction, evictedThrough, filesOrMemory, hostsInMemory, type Sources } from './sources.ts';
 import { newestRowOf } from './stored-rows.ts';
 
 export interface ReaderPorts extends Pick<Sources, 'budget' | 'pool'>, Partial<Pick<Sources, 'files' | 'admit'>> {
@@ -65,10 +58,15 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
     };
   }
 
+  function hasAll(shards: readonly ReadableShard[], range: TimeRange): boolean {
+    const ids = shards.map(({ id }) => id);
+    return sources.files?.hasAll(ids, range.startMs, range.endMs) ?? evictedThrough(shards, () => true, range) === null;
+  }
+
   async function reduce(all: readonly ReadableShard[], request: ReduceRequest, pace: Pace): Promise<PartialResult> {
     const found = await withTargets(all, request, request.hosts);
     const { shards, missingThroughMs } = await withGoneLabels(sources, found, request, pace);
-    const result = await despiteEviction(sources.files, shards, request, () => reduceKnown(shards, request, pace));
+    const result = await despiteEviction({ hasAll }, shards, request, () => reduceKnown(shards, request, pace));
     checkRunning(shards);
     return { ...result, missingThroughMs: later(result.missingThroughMs, missingThroughMs) };
   }
@@ -94,7 +92,7 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
       const copy = query.ownRows || isOwnHost(query.host) ? null : redis;
       const { shards, missingThroughMs } = await withTargets([shard], query, [query.host]);
       const rows = () => readRows({ ...sources, pace }, copy, shards[0] ?? shard, query);
-      const read = onlyGroup(await despiteEviction(sources.files, shards, query, rows), query.group);
+      const read = onlyGroup(await despiteEviction({ hasAll }, shards, query, rows), query.group);
       checkRunning([shard]);
       return { ...read, missingThroughMs: later(read.missingThroughMs, missingThroughMs) };
     },
@@ -109,13 +107,7 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
       });
       return shards[0]?.gone?.has(host) ?? missingThroughMs !== null;
     },
-    evictionMark,
-    hasAll: (shards, range) =>
-      sources.files?.hasAll(
-        shards.map(({ id }) => id),
-        range.startMs,
-        range.endMs,
-      ) ?? evictedThrough(shards, () => true, range) === null,
+    hasAll,
     series: (all, query, pace) => readSet(all, query, (shards) => listSeries(sources, shards, query, pace)),
     labels: (all, query, name, pace) => readSet(all, query, (shards) => listTexts(sources, shards, query, name, pace)),
     samples: (all, query, pace) => readSet(all, query, (shards) => readSamples(sources, shards, query, pace)),

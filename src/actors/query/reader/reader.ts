@@ -129,8 +129,6 @@ export interface Reader {
   isInFiles(shard: ReadableShard, host: HostId): Promise<boolean>;
   /** False if the range has expired with its rollups, or if its samples are in lost files or have left the memory of a broker that has no files. */
   hasAll(shards: readonly ReadableShard[], range: TimeRange): boolean;
-  /** A number that changes whenever samples of these shards leave memory. */
-  evictionMark(shards: readonly ReadableShard[]): number;
   /** The series that have samples in the range, or shortly before or after it. */
   series(shards: readonly ReadableShard[], query: SeriesQuery, pace: Pace): Promise<SeriesSet<HostSeries>>;
   /** The values that these series have for a label, `instance` included, each once. @param name null gives the names of their labels. */

@@ -11,7 +11,7 @@ import type { ReducePool } from '../pool/reduce-pool.ts';
 import type { BrokerHistory } from '../../storage/history/broker-history.ts';
 import type { StoredHost } from '../../storage/history/history-store.ts';
 import type { WindowBudget } from '../../cluster/shard/window/window-budget.ts';
-import type { ReadableShard, ReadFigures, TimeRange } from './reader.ts';
+import type { ReadableShard, Reader, ReadFigures, TimeRange } from './reader.ts';
 
 export type Files = Pick<
   BrokerHistory,
@@ -48,7 +48,7 @@ export function evictedThrough(
 }
 
 /** Changes whenever samples of a host leave memory. */
-export function evictionMark(shards: readonly ReadableShard[]): number {
+function evictionMark(shards: readonly ReadableShard[]): number {
   let sum = 0;
   for (const { window, series } of shards)
     for (const store of [window, series]) store.eachFloor((_, floor) => (sum += floor >>> 0));
@@ -57,16 +57,15 @@ export function evictionMark(shards: readonly ReadableShard[]): number {
 
 /** Reads once more if samples are missing because they have left memory during the read. The files have them. */
 export async function despiteEviction<Result extends { readonly missingThroughMs: Millis | null }>(
-  files: Files | null,
+  reader: Pick<Reader, 'hasAll'>,
   shards: readonly ReadableShard[],
-  { startMs, endMs }: TimeRange,
+  range: TimeRange,
   read: () => Promise<Result>,
 ): Promise<Result> {
   const mark = evictionMark(shards);
   const result = await read();
   if (result.missingThroughMs === null || evictionMark(shards) === mark) return result;
-  const ids = shards.map(({ id }) => id);
-  return files?.hasAll(ids, startMs, endMs) === true ? read() : result;
+  return reader.hasAll(shards, range) ? read() : result;
 }
 
 /** For a target that only the files know: the time up to which it may have samples. Null for all other hosts. */

@@ -15,13 +15,13 @@ const REDUCED: ReadonlyMap<string, string> = new Map([
   ...['avg', 'sum', 'min', 'max', 'count'].map((name) => [`${name}_over_time`, name] as const),
 ]);
 
-/** A job cannot pause, and these functions go through each window. So a sample may be in only so many of them. */
-const PASSING = new Set(['avg', 'sum', 'min', 'max']);
+/** These functions read every sample of each window, and a job cannot pause. So a sample may be in at most `OVERLAP_MAX` windows. */
+const SCANNING_FUNCTIONS = new Set(['avg', 'sum', 'min', 'max']);
 const OVERLAP_MAX = 32;
 
 export function windowsOf({ fn, steps, rangeMs, offsetMs, atMs }: Selection): WindowRequest {
   const name = REDUCED.get(fn);
-  const isLong = PASSING.has(name ?? '') && Math.min(steps.count, rangeMs / steps.stepMs) > OVERLAP_MAX;
+  const isLong = SCANNING_FUNCTIONS.has(name ?? '') && Math.min(steps.count, rangeMs / steps.stepMs) > OVERLAP_MAX;
   return {
     fn: parseFunction(name ?? 'count'),
     stepMs: steps.stepMs,
