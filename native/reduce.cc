@@ -15,7 +15,7 @@ namespace vedette {
 namespace {
 
 /** As in src/core/data/compute/rate.ts. */
-constexpr double kSlackIntervals = 1.1, kLateMs = 5000, kPauseMs = 300000;
+constexpr double kSlackIntervals = 1.1, kLateMs = 5000, kMinuteMs = 60000, kPauseIntervals = 2.5, kBridgedMaxMs = 300000;
 
 class Reducer {
  public:
@@ -110,14 +110,41 @@ class Reducer {
     if (job_.kind == Kind::kQuantile) sketches_[at].Add(values + from, values + to);
   }
 
-  /** A counter that falls is taken to have been reset to zero. The growth since the last sample of the previous step counts for this step. */
+  /** The interval of the series from this sample on: the mean one in the rest of its minute, or else the time until the next sample. */
+  double IntervalFrom(size_t at) const {
+    if (at + 1 == samples_.size) return std::numeric_limits<double>::infinity();
+    const double* times = samples_.times.data();
+    const double minute_end = (std::floor(times[at] / kMinuteMs) + 1) * kMinuteMs;
+    size_t last = at + 1;
+    while (last + 1 < samples_.size && times[last + 1] < minute_end) last++;
+    return (times[last] - times[at]) / (last - at);
+  }
+
+  double GapBefore(size_t at) const { return samples_.times[at] - samples_.times[at - 1]; }
+
+  bool FollowsPause(size_t at) const {
+    return job_.kind == Kind::kRate && GapBefore(at) > kMinuteMs && GapBefore(at) > kPauseIntervals * IntervalFrom(at);
+  }
+
   void AddGrowth(const Series& series, int32_t step, size_t from, size_t to) {
+    if (job_.kind == Kind::kRate)
+      for (size_t at = from + 1; at < to; at++) {
+        if (!FollowsPause(at)) continue;
+        AddRun(series, step, from, at);
+        from = at;
+      }
+    AddRun(series, step, from, to);
+  }
+
+  /** A counter that falls is taken to have been reset to zero. The growth since the sample before counts too, unless the series has paused. */
+  void AddRun(const Series& series, int32_t step, size_t from, size_t to) {
     const double* values = samples_.values.data();
-    const size_t base = from > 0 ? from - 1 : 0;
+    const bool resumes = from > 0 && FollowsPause(from);
+    const size_t base = from == 0 || resumes ? from : from - 1;
     double growth = values[to - 1] - values[base];
     for (size_t n = base + 1; n < to; n++)
       if (values[n] < values[n - 1]) growth += values[n - 1];
-    const bool goes_on = to < samples_.size && samples_.times[to] - samples_.times[to - 1] <= kPauseMs;
+    const bool goes_on = to < samples_.size && GapBefore(to) <= kBridgedMaxMs && !FollowsPause(to);
     if (from == 0 && job_.holds_firsts) return Hold(series, to, to == 1 ? 0 : growth, goes_on);
     Cell* cell = &cells_.get()[series.group * job_.steps + step];
     cell->samples += to - from;
@@ -129,7 +156,7 @@ class Reducer {
     AddTo(&cell->a, &cell->b, rate);
     const Run run{static_cast<double>(series.group), static_cast<double>(step), from_ms, goes_on ? StartOf(step + 1) - 1 : to_ms, interval, rate};
     cell->d = std::max(cell->d, run.to);
-    if (!FillsStep(run)) runs_[series.group].push_back(run);
+    if (resumes || !FillsStep(run)) runs_[series.group].push_back(run);
   }
 
   double StartOf(double step) const { return step == 0 ? job_.start : (std::floor(job_.start / job_.step) + step) * job_.step; }
@@ -144,6 +171,7 @@ class Reducer {
     reduced_->series.insert(reduced_->series.end(), {series.host, series.number, static_cast<int32_t>(count), goes_on});
     reduced_->numbers.resize(reduced_->numbers.size() + kStretch);
     WriteStretch(samples_, 0, count, growth, &*(reduced_->numbers.end() - kStretch));
+    reduced_->numbers.push_back(IntervalFrom(0));
   }
 
   /** False if the rate of a group is not just the sum in its cell, so that only the caller can rank it. */

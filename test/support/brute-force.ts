@@ -79,17 +79,22 @@ function growth(request: ReduceRequest, samples: readonly Sample[], all: readonl
     );
     const run = [...before.slice(-1), ...own];
     if (run.length < 2) return [];
-    let grown = 0;
-    for (let at = 1; at < run.length; at++) {
-      const [earlier = 0, later = 0] = [run[at - 1]?.value, run[at]?.value];
-      grown += later >= earlier ? later - earlier : later;
+    function grown(from: number, to: number): number {
+      let total = 0;
+      for (let at = from + 1; at <= to; at++) {
+        const [earlier = 0, later = 0] = [run[at - 1]?.value, run[at]?.value];
+        total += later >= earlier ? later - earlier : later;
+      }
+      return total;
     }
     const lastMs = run.at(-1)?.time ?? 0;
-    const next = all.find(({ host, series, time }) => host === first?.host && series === first.series && time > lastMs);
-    return [{ times: run.map(({ time }) => time), grown, nextMs: next?.time }];
+    const rest = all.filter(
+      ({ host, series, time }) => host === first?.host && series === first.series && time > lastMs,
+    );
+    return [{ times: run.map(({ time }) => time), growth: grown, later: rest.map(({ time }) => time) }];
   });
   if (each.length === 0) return Number.NaN;
   return request.fn.kind === 'rate'
     ? rateOf(each, { ...request, stepMs: request.stepMs ?? 0 })
-    : sum(each.map(({ grown }) => grown));
+    : sum(each.map((one) => one.growth(0, one.times.length - 1)));
 }

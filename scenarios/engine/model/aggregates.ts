@@ -3,7 +3,7 @@ import { cached } from '../../../src/core/base/cached.ts';
 import type { Millis } from '../../../src/core/base/ids.ts';
 import { type Expected, UNKNOWN } from './cells.ts';
 import { isLastKnown, isNumber, type Sample, type Series } from './model.ts';
-import { type Grown, rateOf } from './rates.ts';
+import { type Grown, isLongGap, rateOf } from './rates.ts';
 
 /** Both ends are inclusive. */
 export interface Range {
@@ -21,11 +21,11 @@ export function cellOf(sample: Sample, moment: Millis): Expected {
   return (got) => (got === undefined ? storedAt > moment || !values.every(isNumber) : values.includes(got));
 }
 
-/** The samples of one series in a step, its last one before the step, and its first one after it. */
+/** The samples of one series in a step, its last one before the step, and those after it that a rate needs. */
 interface Run {
   readonly before: Sample | undefined;
   readonly samples: Sample[];
-  after?: Sample | undefined;
+  after: readonly Sample[];
 }
 
 export const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
@@ -57,8 +57,8 @@ const ofEachSeries = (fn: (each: Grown[], query: Steps) => number) => (runs: rea
     .filter(({ all }) => all.length > 1)
     .map(({ all, after }) => ({
       times: all.map(({ time }) => time),
-      grown: growth(valuesOf(all)),
-      nextMs: after?.time,
+      growth: (from: number, to: number) => growth(valuesOf(all.slice(from, to + 1))),
+      later: after.map(({ time }) => time),
     }));
   return each.length === 0 ? Number.NaN : fn(each, query);
 };
@@ -76,7 +76,7 @@ const FUNCTIONS = {
   stddev: ofValues(deviation),
   first: atOneTime(lowest),
   last: atOneTime(highest),
-  increase: ofEachSeries((each) => sum(each.map(({ grown }) => grown))),
+  increase: ofEachSeries((each) => sum(each.map((one) => one.growth(0, one.times.length - 1)))),
   rate: ofEachSeries(rateOf),
   p50: quantile(0.5),
   p95: quantile(0.95),
@@ -94,6 +94,13 @@ export interface Aggregation extends Steps {
   readonly fn: FunctionName;
 }
 
+/** The later samples on which the rate of a step depends: the next one, and after a long gap those that show the interval. */
+function neededAfter({ before, samples }: Run, later: readonly Sample[]): Sample[] {
+  const times = [before ?? [], samples, later.slice(0, 1)].flat().map(({ time }) => time);
+  if (!times.some((time, at) => isLongGap(time - (times[at - 1] ?? time)))) return later.slice(0, 1);
+  return later.filter(({ time }, at) => at < 2 || !isLongGap(time - (later[0]?.time ?? 0)));
+}
+
 /** The value of each step that may have one, by the start of the step. */
 export function aggregate(
   group: readonly Series[],
@@ -103,18 +110,23 @@ export function aggregate(
   const steps = new Map<Millis, Run[]>();
   for (const series of group) {
     const runs = new Map<Millis, Run>();
-    measuredIn(series, range).forEach((sample, at, all) => {
+    const all = measuredIn(series, range);
+    all.forEach((sample, at) => {
       const step = stepMs === 0 ? range.startMs : sample.time - (sample.time % stepMs);
       const before = fn === 'rate' || fn === 'increase' ? all[at - 1] : undefined;
-      const run = cached(runs, step, (): Run => ({ before, samples: [] }));
+      const run = cached(runs, step, (): Run => ({ before, samples: [], after: [] }));
       run.samples.push(sample);
-      run.after = fn === 'rate' ? all[at + 1] : undefined;
     });
-    for (const [step, run] of runs) cached(steps, step, () => []).push(run);
+    let end = 0;
+    for (const [step, run] of runs) {
+      end += run.samples.length;
+      if (fn === 'rate') run.after = neededAfter(run, all.slice(end));
+      cached(steps, step, () => []).push(run);
+    }
   }
   const values = new Map<Millis, Expected>();
   for (const [step, runs] of steps) {
-    const used = [...allOf(runs), ...runs.flatMap(({ before, after }) => [before ?? [], after ?? []].flat())];
+    const used = [...allOf(runs), ...runs.flatMap(({ before, after }) => [before ?? [], after].flat())];
     const value = used.every((sample) => isLastKnown(sample, moment) && isNumber(sample.value))
       ? FUNCTIONS[fn](runs, { stepMs, ...range })
       : UNKNOWN;

@@ -1,13 +1,16 @@
 // The rate of a host or a group whose series come and go (core/data/compute/rate.ts), wherever their samples are.
 import { strict as assert } from 'node:assert';
 import { suite } from 'uvu';
+import { rateOf } from '../../../scenarios/engine/model/rates.ts';
 import { topKResponse } from '../../../src/actors/query/queries/aggregate-messages.ts';
 import { finish } from '../../../src/core/base/work.ts';
 import { CELL } from '../../../src/core/data/compute/cells.ts';
 import { decodePart, encodePart } from '../../../src/core/data/compute/codec.ts';
 import { parseFunction } from '../../../src/core/data/compute/functions.ts';
 import { merge, type PartialResult } from '../../../src/core/data/compute/partial.ts';
+import { reduce } from '../../../src/core/data/compute/reduce.ts';
 import type { ReduceRequest } from '../../../src/core/data/compute/request.ts';
+import { createRandom, type Random } from '../../../src/streams/random.ts';
 import { openBroker, type Sent } from '../../support/read-broker.ts';
 
 const test = suite('rates');
@@ -107,6 +110,85 @@ test('a series that misses some scrapes has not ended', async () => {
   const isMissed = ({ time }: Sent) => [10, 25, 40].includes(Math.floor((time - START) / MINUTE)) && time % MINUTE > 0;
   const sent = [...counter('web-0', 'a', 10), ...counter('web-0', 'b', 10).filter((one) => !isMissed(one))];
   await assertRates(sent, { stepMs: MINUTE }, ['20']);
+});
+
+test('two containers that take turns have the rate of one', async () => {
+  for (const minutes of [1, 4]) {
+    const turn = (n: number) => counter('app-1', n % 2 === 0 ? 'blue' : 'green', 50, minutes * n, minutes * (n + 1));
+    const sent = Array.from({ length: 10 }, (_, n) => turn(n)).flat();
+    for (const stepMs of [null, MINUTE, 3 * MINUTE, 5 * MINUTE]) await assertRates(sent, { stepMs }, ['50']);
+  }
+});
+
+test('a long pause does not change the rate of a series, and its increase has the growth across the pause', async () => {
+  const job = [0, 50].flatMap((from) => counter('batch', 'a', 50, from, from + 10));
+  const outage = counter('batch', 'a', 50).filter(
+    ({ time }) => time < START + 10 * MINUTE || time >= END - 10 * MINUTE,
+  );
+  for (const sent of [job, outage])
+    for (const stepMs of [null, MINUTE, 10 * MINUTE]) await assertRates(sent, { stepMs }, ['50']);
+  await assertRates(outage, { fn: parseFunction('increase') }, [String(50 * 3585)]);
+});
+
+test('series that report seldom do not pause between their samples, even if they miss one', async () => {
+  const isKept = ({ time }: Sent) => (time - START) % (10 * MINUTE) === 0 && time !== START + 30 * MINUTE;
+  const sent = [...counter('web-0', 'a', 10), ...counter('web-0', 'b', 10)].filter(isKept);
+  for (const stepMs of [null, MINUTE, 20 * MINUTE]) await assertRates(sent, { stepMs }, ['20']);
+});
+
+/** A counter with random gaps, whose interval changes now and then. */
+function irregular(random: Random, name: string): Sent[] {
+  const series = { metric: 'sent_total', labels: { name }, unit: '', kind: 'counter' } as const;
+  const sent: Sent[] = [];
+  let intervalS = 15;
+  let value = 0;
+  for (let time = START + 1000 * random.integer(0, 600); time < END; time += 1000 * intervalS) {
+    value += random.integer(0, 900);
+    sent.push({ host: 'web-0', series, time, value });
+    if (random.next() < 0.1) time += 1000 * random.integer(10, 400);
+    if (random.next() < 0.1) intervalS = [7, 15, 45, 60, 130][random.integer(0, 4)] ?? 15;
+  }
+  return sent;
+}
+
+function modelled(all: readonly (readonly Sent[])[], stepMs: number, stepStartMs: number): number {
+  const nextMs = stepMs === 0 ? END + 1 : stepStartMs + stepMs;
+  const each = all.map((sent) => {
+    const upTo = sent.filter(({ time }) => time < nextMs);
+    const own = upTo.slice(Math.max(0, upTo.filter(({ time }) => time < stepStartMs).length - 1));
+    return {
+      times: own.map(({ time }) => time),
+      growth: (from: number, to: number) => (own[to]?.value ?? 0) - (own[from]?.value ?? 0),
+      later: sent.slice(upTo.length).map(({ time }) => time),
+    };
+  });
+  return rateOf(each, { startMs: START, endMs: END, stepMs });
+}
+
+test('series with random gaps have the rate of the model, wherever their samples are', async () => {
+  const random = createRandom(1);
+  for (let round = 0; round < 4; round++) {
+    const all = ['a', 'b', 'c'].map((name) => irregular(random, name));
+    const rows = all.flat().map((one) => ({ ...one, isRow: true }));
+    const brokers = {
+      native: await openBroker(rows, null),
+      typescript: await openBroker(rows, null, reduce),
+      store: await openBroker(all.flat(), null),
+      'rows and files': await openBroker(rows, random.integer(START, END)),
+      'store and files': await openBroker(all.flat(), random.integer(START, END)),
+    };
+    for (const [place, { reader, shards }] of Object.entries(brokers))
+      for (const stepMs of [null, 45_000, MINUTE, 5 * MINUTE]) {
+        const request = requestOf({ stepMs });
+        const { groups, timestamps } = finish(merge(request, [await reader.reduce(shards, request)]));
+        timestamps.forEach((time, step) => {
+          const found = groups[0]?.values[step] ?? Number.NaN;
+          const expected = modelled(all, stepMs ?? 0, time);
+          const isSame = Object.is(found, expected) || Math.abs(found - expected) < 1e-6;
+          assert.ok(isSame, `round ${round}, ${place}, step ${step} of ${stepMs} ms: ${found}, not ${expected}`);
+        });
+      }
+  }
 });
 
 test('a rate of several series from a broker of 0.6.0 is called an estimate', () => {

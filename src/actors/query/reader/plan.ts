@@ -7,7 +7,7 @@ import { seriesKey } from '../../../core/data/model/names.ts';
 import { predicateOf } from '../../../core/data/series/predicate.ts';
 import { matchHostNames } from '../../../core/data/model/own-hosts.ts';
 import { CELL } from '../../../core/data/compute/cells.ts';
-import { type FirstStretch, STRETCH, stretchAt } from '../../../core/data/compute/growth.ts';
+import { type FirstStretch, heldStretchAt } from '../../../core/data/compute/growth.ts';
 import { type Job, optionsOf, type Reduced, runsByGroup, SERIES } from '../../../core/data/compute/job.ts';
 import type { PartialGroup, PartialResult } from '../../../core/data/compute/partial.ts';
 import { checkCells, type ReduceRequest, stepsOf } from '../../../core/data/compute/request.ts';
@@ -149,8 +149,7 @@ const nameFirsts = (
   mapped(new Array(series.length / SERIES).keys(), 50, (at) => ({
     host: ids[series[at * SERIES] ?? 0] as HostId,
     definition: definitions[series[at * SERIES + 1] ?? 0] as SeriesDefinition,
-    goesOn: series[at * SERIES + 3] === 1,
-    ...stretchAt(numbers, at * STRETCH),
+    ...heldStretchAt(numbers, at, series[at * SERIES + 3] === 1),
   }));
 
 function describeHosts({ hosts: patterns, by }: ReduceRequest, shards: readonly ReadableShard[], hostNumbers: number) {

@@ -66,7 +66,7 @@ export function addMoment(
   }
 }
 
-/** The number of series in a cell of `rate` or `increase`. */
+/** The number of series in a cell of `rate` or `increase`. For `rate`, each part of a series that pauses counts as one. */
 export const seriesIn = (cells: Float64Array, at: number): number => cells[at + 3] ?? 0;
 
 /** The time of the samples in a cell of `first` or `last`, and the time up to which the series in a cell of `rate` reported. */

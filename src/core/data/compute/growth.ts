@@ -4,11 +4,12 @@
 // So the steps of a counter whose older samples are in files cannot be computed apart. Memory holds back its first stretch of the counter,
 // and the files add it after their own samples.
 import type { HostId, Millis } from '../../base/ids.ts';
+import { MINUTE_MS } from '../../base/text/units.ts';
 import type { Span } from '../history/spans.ts';
 import type { SeriesDefinition } from '../model/frame.ts';
 import { addTo, CELL } from './cells.ts';
 import type { ReduceFunction } from './functions.ts';
-import { fillsStep, PAUSE_MS, type Run, startOf } from './rate.ts';
+import { BRIDGED_MAX_MS, fillsStep, isPause, type Run, startOf } from './rate.ts';
 import { type Range, stepOf } from './request.ts';
 
 /** Successive samples of a counter. */
@@ -24,15 +25,23 @@ export interface Stretch {
 /** The size of a stretch in a list of numbers, which has its fields in the order above. */
 export const STRETCH = 5;
 
-export function stretchAt(numbers: Float64Array, at: number): Stretch {
+function stretchAt(numbers: Float64Array, at: number): Stretch {
   const [count = 0, firstMs = 0, first = 0, lastMs = 0, growth = 0] = numbers.subarray(at, at + STRETCH);
   return { count, firstMs, first, lastMs, growth };
 }
 
-/** The samples that a counter has in its first step in memory. */
+/** The samples that a counter has in its first step in memory, up to its first pause. */
 export interface HeldStretch extends Stretch {
-  /** True if its next sample comes within `PAUSE_MS`. */
+  /** The interval of the counter at its first sample. With it, the files can tell whether that sample ends a pause. */
+  readonly intervalMs: Millis;
+  /** True if its run continues to the end of the step. */
   readonly goesOn: boolean;
+}
+
+/** @param numbers a stretch and its `intervalMs` for each counter. */
+export function heldStretchAt(numbers: Float64Array, index: number, goesOn: boolean): HeldStretch {
+  const at = index * (STRETCH + 1);
+  return { intervalMs: numbers[at + STRETCH] ?? 0, goesOn, ...stretchAt(numbers, at) };
 }
 
 export interface FirstStretch extends HeldStretch {
@@ -53,19 +62,25 @@ export class Growth {
   readonly #request: Range & { readonly fn: ReduceFunction };
   readonly #group: GrowingGroup;
   #hold: ((first: HeldStretch) => void) | undefined;
-  /** The growth in the current step, and its rounding error. */
+  /** The growth of the current run, and its rounding error. */
   readonly #sum = new Float64Array(2);
   #step = -1;
   #samples = 0;
-  /** The sample at which the growth of the current step begins, and the number of intervals since. */
+  /** The sample at which the growth of the current run begins, and the number of intervals since. */
   #baseMs = 0;
   #base = 0;
   #intervals = 0;
   /** The latest sample so far. */
   #lastMs = Number.NEGATIVE_INFINITY;
   #last = 0;
+  /** True if the current run has begun after a pause. */
+  #resumes = false;
+  #firstIntervalMs = Number.POSITIVE_INFINITY;
+  /** The stretches after a long gap wait until their minute ends, because their interval decides whether the gap is a pause. */
+  readonly #waiting: { readonly stretch: Stretch; readonly last: number }[] = [];
+  #waitEndMs = Number.POSITIVE_INFINITY;
 
-  /** @param hold gets the first step instead of the group. */
+  /** @param hold gets the first run instead of the group. */
   constructor(
     request: Range & { readonly fn: ReduceFunction },
     group: GrowingGroup,
@@ -77,20 +92,24 @@ export class Growth {
   }
 
   addSamples(times: ArrayLike<number>, values: ArrayLike<number>): void {
-    const { stepMs } = this.#request;
+    const { stepMs, fn } = this.#request;
+    const gapMaxMs = fn.kind === 'rate' ? MINUTE_MS : Number.POSITIVE_INFINITY;
     for (let from = 0, to = 1; from < times.length; from = to++) {
       const firstMs = times[from] as number;
       const first = values[from] as number;
-      const nextMs = stepMs === null ? Number.POSITIVE_INFINITY : (Math.floor(firstMs / stepMs) + 1) * stepMs;
+      const stepEndMs = stepMs === null ? Number.POSITIVE_INFINITY : (Math.floor(firstMs / stepMs) + 1) * stepMs;
+      this.#advanceTo(firstMs);
+      const nextMs = Math.min(stepEndMs, this.#waitEndMs);
       let last = first;
       let lost = 0;
       for (; to < times.length && (times[to] as number) < nextMs; to++) {
+        if ((times[to] as number) - (times[to - 1] as number) > gapMaxMs) break;
         const value = values[to] as number;
         if (value < last) lost += last;
         last = value;
       }
       const growth = to - from === 1 ? 0 : last - first + lost;
-      this.add({ count: to - from, firstMs, first, lastMs: times[to - 1] as number, growth }, last);
+      this.#accept({ count: to - from, firstMs, first, lastMs: times[to - 1] as number, growth }, last);
     }
   }
 
@@ -104,17 +123,54 @@ export class Growth {
         lastMs: lastTimes[row] ?? 0,
         growth: increases[row] ?? 0,
       };
-      this.add(stretch, lasts[row] ?? 0);
+      this.#advanceTo(stretch.firstMs);
+      this.#accept(stretch, lasts[row] ?? 0);
     }
   }
 
-  /** The stretch must be within one step. @param last its last value, which only a later stretch needs. */
-  add({ count, firstMs, first, lastMs, growth }: Stretch, last = Number.NaN): void {
+  /** Call it after the last samples. @param next what memory has held back of this counter. */
+  end(next?: HeldStretch): void {
+    this.#release(next?.firstMs ?? Number.POSITIVE_INFINITY);
+    if (next !== undefined) this.#add(next, Number.NaN, next.intervalMs);
+    this.#endRun(next?.goesOn ?? false);
+  }
+
+  /** Ends or begins a wait, before the stretch that begins at this time. */
+  #advanceTo(firstMs: Millis): void {
+    if (firstMs >= this.#waitEndMs) this.#release(firstMs);
+    if (this.#request.fn.kind !== 'rate' || this.#waiting.length > 0) return;
+    const needsInterval = this.#step < 0 ? this.#hold !== undefined : firstMs - this.#lastMs > MINUTE_MS;
+    if (needsInterval) this.#waitEndMs = (Math.floor(firstMs / MINUTE_MS) + 1) * MINUTE_MS;
+  }
+
+  #accept(stretch: Stretch, last: number): void {
+    if (Number.isFinite(this.#waitEndMs)) this.#waiting.push({ stretch, last });
+    else this.#add(stretch, last, Number.POSITIVE_INFINITY);
+  }
+
+  /** Adds the waiting stretches. Their interval is the mean one, or for a single sample the time until `nextMs`. */
+  #release(nextMs: Millis): void {
+    const firstMs = this.#waiting[0]?.stretch.firstMs;
+    if (firstMs === undefined) return;
+    const count = this.#waiting.reduce((sum, { stretch }) => sum + stretch.count, 0);
+    const lastMs = this.#waiting.reduce((latest, { stretch }) => Math.max(latest, stretch.lastMs), firstMs);
+    const intervalMs = count > 1 ? (lastMs - firstMs) / (count - 1) : nextMs - firstMs;
+    if (this.#step < 0) this.#firstIntervalMs = intervalMs;
+    for (const { stretch, last } of this.#waiting) this.#add(stretch, last, intervalMs);
+    this.#waiting.length = 0;
+    this.#waitEndMs = Number.POSITIVE_INFINITY;
+  }
+
+  /** The stretch must be within one step, and have no pause. @param last its last value, which only a later stretch needs. */
+  #add({ count, firstMs, first, lastMs, growth }: Stretch, last: number, intervalMs: Millis): void {
     const step = stepOf(this.#request, firstMs);
-    const isFirst = this.#step < 0;
-    if (step !== this.#step) {
-      this.endStep(firstMs - this.#lastMs <= PAUSE_MS);
+    const gapMs = firstMs - this.#lastMs;
+    const resumes = this.#step >= 0 && this.#request.fn.kind === 'rate' && isPause(gapMs, intervalMs);
+    const isFirst = this.#step < 0 || resumes;
+    if (step !== this.#step || resumes) {
+      this.#endRun(!resumes && gapMs <= BRIDGED_MAX_MS);
       this.#step = step;
+      this.#resumes = resumes;
       this.#baseMs = isFirst ? firstMs : this.#lastMs;
       this.#base = isFirst ? first : this.#last;
     }
@@ -128,8 +184,7 @@ export class Growth {
     this.#last = last;
   }
 
-  /** Call it after the last samples. */
-  endStep(goesOn = false): void {
+  #endRun(goesOn: boolean): void {
     if (this.#step < 0) return;
     const sum = this.#sum[0] as number;
     const growth = Number.isFinite(sum) ? sum + (this.#sum[1] as number) : sum;
@@ -141,6 +196,7 @@ export class Growth {
         first: this.#base,
         lastMs: this.#lastMs,
         growth,
+        intervalMs: this.#firstIntervalMs,
         goesOn,
       });
     this.#hold = undefined;
@@ -161,6 +217,7 @@ export class Growth {
     cells[at + 4] = Math.max(cells[at + 4] ?? 0, toMs);
     const intervalMs = spanMs / this.#intervals;
     const run = { step: this.#step, fromMs: this.#baseMs, toMs, intervalMs, rate };
-    if (!fillsStep(this.#request, run)) runs.push(run);
+    // Memory does not know where its first step begins, so it could not tell whether a run after a pause fills it.
+    if (this.#resumes || !fillsStep(this.#request, run)) runs.push(run);
   }
 }

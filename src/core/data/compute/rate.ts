@@ -9,7 +9,10 @@
 // these rates, which is the result if all series fill the step. The others are also listed as runs, and count only for their share of the time.
 //
 // Series are sampled at different moments. So one that begins or ends within an interval of those beside it counts for the same time as they do.
+//
+// A pause splits a series, and its parts count like two series. The time and the growth between them do not count.
 import type { Millis } from '../../base/ids.ts';
+import { MINUTE_MS } from '../../base/text/units.ts';
 import { CELL, momentOf, seriesIn } from './cells.ts';
 import { type Range, stepsOf } from './request.ts';
 
@@ -27,8 +30,17 @@ export interface Run {
 const SLACK_INTERVALS = 1.1;
 /** A range usually ends now, and the newest samples of some series are still on their way. */
 const LATE_MS = 5_000;
-/** A series that is silent for no longer has only missed some samples, so it runs to the end of its step. */
-export const PAUSE_MS = 300_000;
+/** One missed sample makes a gap of two intervals, which is no pause. */
+const PAUSE_INTERVALS = 2.5;
+/** A run continues to the end of its step if the next sample comes within this time, and the gap is no pause. */
+export const BRIDGED_MAX_MS = 300_000;
+
+/**
+ * Tells whether a gap between two samples is a pause. Rollups do not show the gaps within a minute, so a pause must be longer than that.
+ * @param intervalMs the interval of the series after the gap. Memory can find that without the files, unlike the one before the gap.
+ */
+export const isPause = (gapMs: Millis, intervalMs: Millis): boolean =>
+  gapMs > MINUTE_MS && gapMs > PAUSE_INTERVALS * intervalMs;
 
 export const startOf = ({ startMs, stepMs }: Range, step: number): Millis =>
   step === 0 || stepMs === null ? startMs : (Math.floor(startMs / stepMs) + step) * stepMs;

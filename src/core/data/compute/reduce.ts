@@ -32,9 +32,9 @@ export function reduce(job: Job): Reduced {
     for (const [number, columns] of columnsBySeries(job, chunks)) {
       const samples = samplesOf(job, columns);
       if (samples.times.length === 0) continue;
-      function hold({ count, firstMs, first, lastMs, growth, goesOn }: HeldStretch): void {
+      function hold({ count, firstMs, first, lastMs, growth, intervalMs, goesOn }: HeldStretch): void {
         series.push(host, number, count, Number(goesOn));
-        numbers.push(count, firstMs, first, lastMs, growth);
+        numbers.push(count, firstMs, first, lastMs, growth, intervalMs);
       }
       if (job.windows === undefined)
         groups.add(firstGroup + (job.groupOfSeries[number] ?? 0), samples, job.holdsFirsts ? hold : undefined);
@@ -210,7 +210,7 @@ function createGroups(job: Job) {
       if (!isGrowth(fn)) return addSamples(job, into, group, samples);
       const growth = new Growth(request, { cells: cellsOf(group), runs: (runs[group] ??= []) }, hold);
       growth.addSamples(samples.times, samples.values);
-      growth.endStep();
+      growth.end();
     },
     finish(): ReducedGroups {
       const all = Array.from({ length: hostGroups * seriesGroups }, (_, group) => group).filter((g) => !isEmpty(g));

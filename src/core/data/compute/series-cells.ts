@@ -117,8 +117,7 @@ export class SeriesCells {
       if (this.#uncountedSamples > UNCOUNTED_MAX) yield* this.#countBuckets();
       yield 200 + 4 * slice.times.length;
     }
-    if (series.next !== undefined) growth?.add(series.next);
-    growth?.endStep(series.next?.goesOn);
+    growth?.end(series.next);
   }
 
   /** @param spans all of one series in the range. No rollup may be in two steps. Not for quantiles. */
@@ -130,8 +129,7 @@ export class SeriesCells {
       else growth.addSpan(span);
       yield 20 + 2 * (span.to - span.from);
     }
-    if (series.next !== undefined) growth?.add(series.next);
-    growth?.endStep(series.next?.goesOn);
+    growth?.end(series.next);
   }
 
   /** The result has all hosts of a top k. */
