@@ -20,6 +20,7 @@ import type { Alerts, ReceiverAnswer } from '../alerts.ts';
 import type { AlertContext } from '../context.ts';
 import { getsAlerts } from '../documents.ts';
 import { matching } from './matching.ts';
+import { removeReceiver } from './remove-receiver.ts';
 import type { Receiver } from '../../../core/alerts/receivers/receiver.ts';
 
 const NO_ROUTES = 'it gets no alerts, because the cluster has no routes: apply alertmanager.yml again';
@@ -117,7 +118,7 @@ export function createReceivers(
         matching: matchingOf(saved, all),
       };
     },
-    deleteReceiver: store.remove,
+    deleteReceiver: (name) => removeReceiver(name, ports.stores),
     usesOfReceiver: (name) => deletionWarnings(name, ports.receivers(), ports.rules().values()),
   };
 }

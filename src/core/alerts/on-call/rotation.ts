@@ -93,6 +93,24 @@ export const membersOf = ({ receivers = [], overrides = [] }: Partial<Rotation> 
   ...new Set([...receivers, ...overrides.map(({ receiver }) => receiver)]),
 ];
 
+/**
+ * Drops a member's overrides, and writes the next member in its places, because a shorter list would move the shifts of all.
+ * The list may not be empty, so the only member stays in it.
+ */
+export function withoutMember(rotation: Rotation, name: string): Rotation {
+  if (!membersOf(rotation).includes(name)) return rotation;
+  const { overrides: all = [], ...rest } = rotation;
+  const overrides = all.filter(({ receiver }) => receiver !== name);
+  const receivers = rest.receivers.map(
+    (_, at, list) => [...list.slice(at), ...list].find((member) => member !== name) ?? name,
+  );
+  return {
+    ...rest,
+    receivers: new Set(receivers).size === 1 ? receivers.slice(0, 1) : receivers,
+    ...(overrides.length > 0 && { overrides }),
+  };
+}
+
 interface Moments {
   readonly start: Millis;
   readonly shiftMs: Millis;

@@ -98,13 +98,21 @@ const leavesNoAlert = (receivers: Receivers): boolean =>
 export function deletionWarnings(name: string, receivers: Receivers, rules: Iterable<Rule>): string[] {
   const { alertmanager, routed } = receivers.get(name) ?? {};
   const rotations = [...receivers].filter(([, other]) => membersOf(other.rotation).includes(name));
-  const naming = [...rules].filter(({ to }) => to.includes(name)).map((rule) => rule.name);
+  const naming = [...rules].filter(({ to }) => to.includes(name));
+  const isAlone = (names: readonly string[] = []) => names.every((other) => other === name);
+  const keeping = [
+    ...rotations.flatMap(([other, { rotation }]) => (isAlone(rotation?.receivers) ? `the rotation ${other}` : [])),
+    ...naming.flatMap((rule) => (isAlone(rule.to) ? `the rule ${rule.name}` : [])),
+  ];
   const rest = new Map([...receivers].filter(([other]) => other !== name));
   const warnings = [
     ...rotations.map(
       ([rotation]) => `the rotation ${rotation} names it; its shifts go to the next member, if there is one`,
     ),
-    ...(naming.length === 0 ? [] : [`these rules name it in "to": ${naming.join(', ')}`]),
+    ...(naming.length === 0 ? [] : [`these rules name it in "to": ${naming.map((rule) => rule.name).join(', ')}`]),
+    ...(keeping.length === 0
+      ? []
+      : [`these have no other receiver, so they keep its name, and will use a new ${name}: ${keeping.join(', ')}`]),
     ...audienceWarnings(receivers, rest),
   ];
   if (!alertmanager && rest.size > 0 && leavesNoAlert(receivers) && !leavesNoAlert(rest))

@@ -25,19 +25,26 @@ export function dependentsOfReceiver(
   const naming = rules.filter(({ rule }) => rule.to?.includes(name));
   const hasOther = ({ rule }: RuleAnswer) => others.some((other) => rule.to?.includes(other.name));
   const namesOf = (some: readonly RuleAnswer[]) => some.map((rule) => rule.name);
+  const isOnlyMember = (other: Receiver) => other.rotation?.receivers.every((member) => member === name) === true;
+  const emptied = others.filter(isOnlyMember).map((other) => other.name);
+  const keepName = `They keep its name, and will use a new ${name}.`;
   const isLastForAll = others.length > 0 && !rotation && takesAll(receiver) && !others.some(takesAll);
   return [
     others.length === 0 && 'It is the only receiver, so nobody will be notified of any alert.',
     isLastForAll && 'An alert that fits no other receiver will reach nobody.',
     ...sentenceAbout(
       namesOf(naming.filter((rule) => !hasOther(rule))),
-      (list) => `It is the only receiver of these rules: ${list}.`,
+      (list) => `It is the only receiver of these rules: ${list}. ${keepName}`,
     ),
     ...sentenceAbout(
       namesOf(naming.filter(hasOther)),
-      (list) => `These rules name it beside other receivers: ${list}.`,
+      (list) => `It is taken out of these rules, which have other receivers: ${list}.`,
     ),
-    ...sentenceAbout(memberOf, (list) => `Its shifts in ${list} go to the next one.`),
+    ...sentenceAbout(emptied, (list) => `It is the only member of these rotations: ${list}. ${keepName}`),
+    ...sentenceAbout(
+      memberOf.filter((other) => !emptied.includes(other)),
+      (list) => `Its shifts in ${list} go to the next one.`,
+    ),
     rotation && 'Those of its receivers that have no filter then get all alerts.',
     alertmanager && 'The routes of alertmanager.yml send alerts to it.',
   ].filter((sentence) => typeof sentence === 'string');
