@@ -5,7 +5,8 @@
 //      └───────── lost ─────────┴────────┴──▶ resuming: waiting ──retry.due──▶ asking ──answer──▶ live
 //                                                          ▲                      │
 //                                                          └──────── lost ────────┘ tries the next broker; no answer in time counts as lost
-//   live ⇄ unfed: the stream is open, but its broker reaches no majority; or it is shared with others, and looks for a broker
+//   live ⇄ unfed: the stream is open, but its broker reaches no majority. A subscription that reads from a shared stream is also unfed
+//                 while that stream is not live.
 //   changed: live, unfed ──▶ opening; lagging ──▶ changedWhileLagging, until the broker answers or the browser has room
 //   refused · unsubscribed, in any state ──▶ closed
 //

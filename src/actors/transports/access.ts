@@ -8,7 +8,7 @@
 // 3. Every route and method has a rule (access/rules.ts). A gRPC method without one is only for admins.
 // 4. A caller is known by its token or its certificate. If the server has no certificates, it serves callers without a token, too: its own
 //    user may do everything; callers from other hosts or through a proxy are guests, who may do all that is not for operators or admins.
-//    Other users of its host are refused, where the system tells who calls.
+//    A page of an allowed origin may only read. Other users of its host are refused, where the system tells who calls.
 // 5. When a token is revoked or expires, its open streams end.
 import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
@@ -41,6 +41,7 @@ import type { BodyKind } from '../base/api/http-route.ts';
 import { roleIn } from './certificates.ts';
 import type { Ends } from './host/socket-user.ts';
 import { isLoopback } from './loopback.ts';
+import { isProxied, proxiedClient } from './proxy-headers.ts';
 
 export const accessOfCall = (path: string): Access => GRPC_ACCESS[path] ?? 'admin';
 
@@ -145,7 +146,8 @@ function watchToken(
 
 /** A job may report by GET, which any link or picture makes a browser send. So neither its cookie nor its address may admit it. */
 function withoutBrowser(call: Call): Call {
-  if (String(call.headers['sec-fetch-site']).endsWith('-site'))
+  // A page of an allowed origin has that right only through a token that it sends itself.
+  if (call.isOtherOrigin !== true && String(call.headers['sec-fetch-site']).endsWith('-site'))
     throw denied('Sec-Fetch-Site', 'the page of another site cannot report a scheduled job');
   return { ...call, headers: { ...call.headers, cookie: undefined } };
 }
@@ -154,19 +156,18 @@ const strangers = new WeakMap<object, Promise<Stranger | null>>();
 
 /** Identifies a caller that has neither a token nor a certificate. @throws VedetteError PERMISSION_DENIED if it is a stranger. */
 async function withoutLogin(call: Call, users: LocalUsers | undefined): Promise<Caller> {
-  const proxied = call.headers['forwarded'] ?? call.headers['x-forwarded-for'];
+  const hasProxy = isProxied(call.headers);
   // The proxy may have admitted the browser by a cookie.
-  if (proxied !== undefined && call.isOtherOrigin === true)
+  if (hasProxy && call.isOtherOrigin === true)
     throw unauthenticated('a page of another origin needs a token if it calls through a proxy');
-  const guest: Caller =
-    proxied === undefined
-      ? { ...NO_TOKEN, role: 'guest', name: `from ${call.remoteAddress}` }
-      : { ...NO_TOKEN, role: 'guest', name: `through a proxy, for ${proxied}`, isProxied: true };
+  const guest: Caller = hasProxy
+    ? { ...NO_TOKEN, role: 'guest', name: `through a proxy, for ${proxiedClient(call.headers)}`, isProxied: true }
+    : { ...NO_TOKEN, role: call.isOtherOrigin === true ? 'viewer' : 'guest', name: `from ${call.remoteAddress}` };
   const own: Caller =
-    proxied === undefined && isThisMachine(call) && call.isOtherOrigin !== true
+    !hasProxy && isThisMachine(call) && call.isOtherOrigin !== true
       ? { ...NO_TOKEN, role: 'local', name: 'this host' }
       : guest;
-  if (users === undefined || (users.admitsProxies && proxied !== undefined)) return own;
+  if (users === undefined || (users.admitsProxies && hasProxy)) return own;
   // Otherwise the address says nothing: a user of this host can call loopback from any of its addresses.
   if (users.admitsEverybody && own === guest) return guest;
   const stranger = await cached(strangers, call.connection ?? call, () => users.strangerAt(call));

@@ -1,5 +1,8 @@
 // Pages of other origins, and tokens that change. test/browser/proxy.test.ts has the same with a real browser.
 import { strict as assert } from 'node:assert';
+import { IncomingMessage } from 'node:http';
+import { Socket } from 'node:net';
+import { TLSSocket } from 'node:tls';
 import { Subject } from 'rxjs';
 import { test } from 'uvu';
 import WebSocket from 'ws';
@@ -7,7 +10,7 @@ import { SESSION_COOKIE } from '../../../src/actors/base/api/caller.ts';
 import type { Route } from '../../../src/actors/base/api/http-route.ts';
 import { mintToken, parseToken, type Token } from '../../../src/actors/cluster/access/tokens.ts';
 import type { SignOnClient } from '../../../src/actors/dashboard/sign-on/sign-on-client.ts';
-import { createGate } from '../../../src/actors/transports/access.ts';
+import { callOf, createGate, markAsOtherOrigin } from '../../../src/actors/transports/access.ts';
 import { parseOrigins } from '../../../src/actors/transports/http/cross-origin.ts';
 import { startHttpServer } from '../../../src/actors/transports/http/http-server.ts';
 import { startWsServer } from '../../../src/actors/transports/http/ws-server.ts';
@@ -32,6 +35,9 @@ const cookie = { Cookie: `${SESSION_COOKIE}=${textOf('a')}` };
 const ROUTES: Route[] = [
   { method: 'GET', path: '/api/v1/hosts', access: 'viewer', handle: ({ caller }) => ({ role: caller?.role }) },
   { method: 'DELETE', path: '/api/v1/hosts', access: 'admin', handle: () => ({}) },
+  { method: 'DELETE', path: '/annotate', access: 'annotate', whyOpen: 'a test', handle: () => ({}) },
+  { method: 'DELETE', path: '/samples', access: 'samples', whyOpen: 'a test', handle: () => ({}) },
+  { method: 'GET', path: '/ping', access: 'agent', whyOpen: 'a test', handle: () => ({}) },
   { method: 'POST', path: '/logout', access: 'anyone', whyOpen: 'a test', body: 'ignored', handle: () => ({}) },
 ];
 
@@ -42,7 +48,7 @@ async function start(allowedOrigins: string[], needsTokens = true) {
   const clock = createRealClock();
   const tokens = {
     areLoaded: true,
-    all: [tokenOf('a'), tokenOf('b'), tokenOf('old', 1)],
+    all: [tokenOf('a'), tokenOf('b'), tokenOf('old', 1), { ...tokenOf('job'), role: 'agent' as const }],
     changes: new Subject<void>(),
   };
   const own = createGate({ tokens, needsTokens });
@@ -109,7 +115,37 @@ test("without logins, an allowed origin may read, but lacks the rights of this h
   assert.deepEqual(await ask({ Origin: url }, 'DELETE'), [200, null]);
   assert.deepEqual(await ask({ Origin: SHOP }), [200, SHOP]);
   assert.deepEqual(await ask({ Origin: SHOP }, 'DELETE'), [403, SHOP]);
-  assert.deepEqual(await ask({ Origin: SHOP, 'X-Forwarded-For': '10.0.0.1' }), [401, SHOP]);
+  for (const path of ['/annotate', '/samples'])
+    assert.deepEqual(await ask({ Origin: SHOP }, 'DELETE', path), [403, SHOP], path);
+  assert.deepEqual(await ask({ Origin: SHOP }, 'GET', '/ping'), [403, SHOP]);
+});
+
+test('each header of a proxy takes away the rights of this host, and makes an allowed origin need a token', async () => {
+  const { ask } = await start([SHOP], false);
+  for (const name of ['Forwarded', 'X-Forwarded-For', 'X-Real-IP', 'X-Forwarded-Proto', 'X-Forwarded-Host']) {
+    assert.deepEqual(await ask({ Origin: SHOP, [name]: 'x' }), [401, SHOP], name);
+    assert.deepEqual(await ask({ [name]: 'x' }, 'DELETE'), [403, null], name);
+  }
+});
+
+test("an allowed origin reports a job with an agent's token, and another site does not", async () => {
+  const { ask } = await start([SHOP]);
+  const page = { 'Sec-Fetch-Site': 'cross-site', Authorization: `Bearer ${textOf('job')}` };
+  assert.deepEqual(await ask({ Origin: SHOP, ...page }, 'GET', '/ping'), [200, SHOP]);
+  assert.deepEqual(await ask({ Origin: 'https://other.example', ...page }, 'GET', '/ping'), [403, null]);
+});
+
+test("a browser's certificate does not log an allowed origin in", async () => {
+  const socket = Object.assign(new TLSSocket(new Socket()), {
+    authorized: true,
+    getPeerCertificate: () => ({ subject: { OU: 'broker' } }),
+  });
+  stops.push(() => socket.destroy());
+  const request = new IncomingMessage(socket);
+  const gate = createGate({ tokens: { areLoaded: true, all: [], changes: new Subject<void>() }, needsTokens: true });
+  assert.equal((await gate.admit('viewer', callOf(request))).role, 'broker');
+  markAsOtherOrigin(request);
+  await assert.rejects(gate.admit('viewer', callOf(request)), { code: 'UNAUTHENTICATED' });
 });
 
 test('--allow-origin takes origins as people write them, and refuses all that would allow more than it says', () => {

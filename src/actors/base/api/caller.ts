@@ -57,7 +57,7 @@ export type CertificateRole = 'broker' | 'dashboard';
 
 /**
  * The role of a caller. If no tokens are needed, the server's own user is `local`, and may do everything. Other hosts, and all that come
- * through a proxy, are guests: they may do everything that is not for operators or admins.
+ * through a proxy, are guests: they may do everything that is not for operators or admins. A page of another origin without a token is a viewer.
  */
 export type CallerRole = Role | CertificateRole | 'local' | 'guest';
 
@@ -178,6 +178,8 @@ export function checkRole({ role, name, tokenId, isProxied, otherUser }: Caller,
   if (role === 'dashboard' && tokenId === null)
     throw new VedetteError('PERMISSION_DENIED', `${needed}; a dashboard's certificate is not enough`);
   if (tokenId !== null) throw new VedetteError('PERMISSION_DENIED', `${needed}, and ${tokenId} has the role ${role}`);
+  if (role === 'viewer')
+    throw new VedetteError('PERMISSION_DENIED', `${needed}; without a token, a page of another origin may only read`);
   if (otherUser !== undefined)
     throw new VedetteError(
       'PERMISSION_DENIED',

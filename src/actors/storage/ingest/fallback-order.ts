@@ -3,7 +3,8 @@ import type { BrokerInfo, Directory } from '../../cluster/shard/directory.ts';
 
 /**
  * Brokers of other zones come first, because those of this zone may fail together with this one. Brokers that are not up come after those
- * that are, and this broker is last. An agent goes on after the broker that it had, so it begins at the top.
+ * that are, and this broker is last. An agent tries the address that follows that of its current broker, and wraps around at the end of the
+ * list. So with this broker last, its next attempt goes to the first address.
  *
  * @param session a number that differs between sessions, so that the agents of a dead broker spread over the others.
  */

@@ -31,6 +31,7 @@ import { otlpAnswer } from '../../storage/protocols/protocol-routes.ts';
 import type { Caller } from '../../base/api/caller.ts';
 import type { AuditTrail } from '../../cluster/access/audit-trail.ts';
 import { accessOfCall, type Gate, openGate } from '../access.ts';
+import { PROXY_HEADERS } from '../proxy-headers.ts';
 import { catchServerListeners } from '../boundary.ts';
 import { runTransportWork } from '../transport-work.ts';
 import { acceptMany } from './accept-many.ts';
@@ -217,7 +218,7 @@ function headersOf(metadata: Metadata): Headers {
   return Object.fromEntries(CHECKED_HEADERS.map((name) => [name, valueOf(name)]));
 }
 
-const CHECKED_HEADERS = ['authorization', 'forwarded', 'x-forwarded-for'];
+const CHECKED_HEADERS = ['authorization', ...PROXY_HEADERS];
 
 /** grpc-js does not expose the connection of a call. */
 const sessionOf = (call: ServerInterceptingCallInterface): object | undefined =>

@@ -1,7 +1,7 @@
 // Pages of other origins, which `--allow-origin` names (CORS).
 //
 // 1. Such a page has only the rights of the token that it sends. What a browser or a proxy adds by itself counts for nothing: a cookie, a
-//    certificate, the headers of a login proxy, or the user of this host.
+//    certificate, the headers of a login proxy, or the user of this host. Where no login is needed, it may read without a token.
 // 2. It cannot log the browser in or out.
 // 3. Other pages can read nothing but the answer of ORIGIN_PATH. A browser hides why it has blocked a request, so the client asks there.
 import type { IncomingMessage, ServerResponse } from 'node:http';

@@ -18,6 +18,7 @@ import { loginProblemOf } from '../../cluster/access/tokens.ts';
 import { compilePath } from '../../base/api/http-path.ts';
 import { type HttpRequest, isReply, type Route } from '../../base/api/http-route.ts';
 import { callOf, checkContentType, type Gate, openGate } from '../access.ts';
+import { isProxied } from '../proxy-headers.ts';
 import { Boundary } from '../boundary.ts';
 import { withoutBasePath } from './base-path.ts';
 import { type Certificates, isOwnCertificate } from '../certificates.ts';
@@ -193,13 +194,12 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
 /** Says how a caller has reached this server. */
 function wayOf({ headers, socket }: IncomingMessage, basePath: string) {
   const isHttps = socket instanceof TLSSocket || headers['x-forwarded-proto'] === 'https';
-  const isProxied = ['forwarded', 'x-forwarded-for', 'x-forwarded-proto'].some((name) => name in headers);
   return {
     headers,
     connection: `${socket.remoteAddress}:${socket.remotePort}`,
     serverUrl: `${isHttps ? 'https' : 'http'}://${headers.host}${basePath}`,
     needsAuthority(): boolean {
-      const shown = socket instanceof TLSSocket && !isProxied ? socket.getX509Certificate() : undefined;
+      const shown = socket instanceof TLSSocket && !isProxied(headers) ? socket.getX509Certificate() : undefined;
       return shown !== undefined && isOwnCertificate(shown);
     },
   };
