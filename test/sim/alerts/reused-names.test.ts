@@ -3,7 +3,9 @@
 import { strict as assert } from 'node:assert';
 import { suite } from 'uvu';
 import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import { alertId } from '../../../src/core/alerts/alert-log.ts';
 import type { BrokerId } from '../../../src/core/base/ids.ts';
+import type { ControlState } from '../../../src/core/features/control/control-state.ts';
 import { allReady, answerOf, startAgent } from '../../support/scenes.ts';
 
 const test = suite('reused names');
@@ -106,6 +108,22 @@ test('what was accepted as normal goes with its check or host', async () => {
     accepted.map((one) => one.id),
     ['web-2'],
   );
+});
+
+test('a refused change of a receiver does not count as its deletion', async () => {
+  const { world, id, call, next } = await started();
+  await call('PUT', 'checks/job', JOB);
+  await call('POST', 'checks/job/ping/fail');
+  await next();
+  const { change, state } = world.broker(id).documents;
+  const { alerts } = state as ControlState;
+  const told = () => [...alerts.active.values()].flatMap(({ notified }) => notified);
+  const fired = [...alerts.active.values()].map(alertId);
+  // A broker without the format `release-0.7` leaves such a name of a deleted receiver.
+  await answerOf(world, 'the note', change({ alertsNotified: { receiver: 'gone', fired } }));
+  const refused = change({ documentChanged: { kind: 'receiver', name: 'gone', version: 7, body: '{}' } });
+  assert.match(String(await answerOf(world, 'the refusal', refused.catch(String))), /has changed meanwhile/);
+  assert.deepEqual(told(), ['ops', 'gone']);
 });
 
 test.run();

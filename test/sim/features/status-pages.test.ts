@@ -6,7 +6,9 @@ import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
 import type { HttpReply, Route } from '../../../src/actors/base/api/http-route.ts';
 import type { Json } from '../../../src/actors/base/api/table/json.ts';
 import { compressSnappy } from '../../../src/actors/base/stores/snappy.ts';
+import { removeCheck } from '../../../src/actors/features/checks/remove-check.ts';
 import { createPublicPages } from '../../../src/actors/features/status-pages/public-routes.ts';
+import { unavailable } from '../../../src/core/base/errors.ts';
 import type { BrokerId } from '../../../src/core/base/ids.ts';
 import { prometheus } from '../../../src/core/data/proto/proto.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/core/base/text/units.ts';
@@ -17,7 +19,7 @@ const test = suite('status pages');
 const TODAY = Date.UTC(2026, 5, 1);
 const PAGE = { title: 'Acme <i>', checks: { 'Export & more': 'inner-job' } };
 
-async function started() {
+async function started(holdsFormats = false) {
   const world = createWorld({
     brokers: 1,
     shards: 1,
@@ -28,7 +30,7 @@ async function started() {
     startMs: TODAY + 12 * HOUR_MS,
   });
   const id = world.ids[0] as BrokerId;
-  world.start(id);
+  world.start(id, { holdsFormats });
   await world.until('it is ready', allReady(world));
   await world.advance(3_000);
   async function call(method: Route['method'], path: string, body?: object) {
@@ -181,6 +183,39 @@ test('a page of release 0.6.0 shows no address that was copied from a title, but
   assert.deepEqual(await names(), ['Web site', 'Web site 2', 'Web shop']);
   await call('PUT', 'status-pages/acme', { title: 'Acme', checks });
   assert.deepEqual(await names(), Object.keys(checks));
+});
+
+test('while the new format is off, a public name that would be read as a copied address is refused', async () => {
+  const { world, id, call } = await started(true);
+  const body = { title: 'Acme', checks: { 'example.com': 'example.com' } };
+  const put = world.fetchJson(`http-${id}:1`, '/api/v1/status-pages/acme', { method: 'PUT', body });
+  assert.match(
+    JSON.stringify((await answerOf(world, 'the refusal', put)).body),
+    /example\.com.* needs the new formats/,
+  );
+  await call('PUT', 'status-pages/acme', PAGE);
+});
+
+test('a failed deletion leaves the check on its page, or says that the next one completes it', async () => {
+  const { world, id, call } = await started();
+  await call('PUT', 'status-pages/acme', PAGE);
+  const ports = world.broker(id).documents;
+  function failAt(kind: string) {
+    const change: typeof ports.change = (one) =>
+      one.documentChanged?.kind === kind ? Promise.reject(unavailable('no leader')) : ports.change(one);
+    return answerOf(
+      world,
+      'the deletion',
+      removeCheck('inner-job', { ...ports, change }, async () => {}).catch(String),
+    );
+  }
+  const listed = async () => (await call('GET', 'status-pages/acme'))['checks'];
+  assert.match(String(await failAt('check')), /no leader/);
+  assert.deepEqual(await listed(), PAGE.checks);
+  assert.match(String(await failAt('status page')), /is deleted, but .* Delete it again/);
+  await call('DELETE', 'checks/inner-job');
+  assert.deepEqual(await listed(), {});
+  assert.match(String(await failAt('')), /there is no check "inner-job"/);
 });
 
 test.run();

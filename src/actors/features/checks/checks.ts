@@ -15,11 +15,11 @@ import type { DocumentHandlers, Listed } from '../../cluster/control/document-ro
 import { type DocumentPorts, openDocuments } from '../../cluster/control/document-store.ts';
 import { createAvailability, RANGES, recordVerdicts, type RecordingPorts } from './availability.ts';
 import { readHistory } from './check-history.ts';
-import { removeUses } from './check-uses.ts';
 import { createJobs, type Jobs, type JobsPorts } from './jobs.ts';
 import { listOutages } from './outage-list.ts';
 import { watchOutages } from './outages.ts';
 import { createRelations } from './relations.ts';
+import { removeCheck } from './remove-check.ts';
 import { newCheckKind } from './schedule.ts';
 import { createVotes, type Votes, type VotesPorts } from './votes.ts';
 
@@ -162,12 +162,7 @@ export function createChecks(ports: ChecksPorts): Checks {
       const same = saved.version === before ? await get(name) : undefined;
       return same ?? answerOf([name, { ...saved.value, version: saved.version }]);
     },
-    async remove(name) {
-      await removeUses(name, ports);
-      const removed = await documents.remove(name);
-      await jobs.forget(name);
-      return removed;
-    },
+    remove: (name) => removeCheck(name, ports, jobs.forget),
     availability: (over, signal) => readAvailability([...checks()], RANGES[over], signal),
     history: (check) => historyOf(check, ports, checks, jobs),
     stop() {

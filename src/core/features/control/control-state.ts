@@ -125,9 +125,8 @@ function changeDocument(
   features: AgreedFeatures,
 ): ControlResult {
   const result = documents.change(index, changed, features);
-  const name = changed.name ?? '';
-  const isDeleted = changed.kind === 'receiver' && documents.get(changed.kind, name) === undefined;
-  if (isDeleted && features.has('release-0.7')) alerts.forgetReceiver(name);
+  const isDeleted = changed.kind === 'receiver' && !changed.body && result.code === '';
+  if (isDeleted && features.has('release-0.7')) alerts.forgetReceiver(changed.name ?? '');
   return result;
 }
 
