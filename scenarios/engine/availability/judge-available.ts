@@ -1,5 +1,6 @@
 // The expectation `available`: were the samples acknowledged in time, and if not, who waited for what?
 import { present } from '../../../src/core/base/assert.ts';
+import { cached } from '../../../src/core/base/cached.ts';
 import type { HostId, Millis } from '../../../src/core/base/ids.ts';
 import { shardOf } from '../../../src/core/data/cluster/placement.ts';
 import type { ExpectationOf } from '../format/expectations.ts';
@@ -86,6 +87,24 @@ function machineOf({ timeline, from }: Facts, { host, shard }: LateHost, isProbe
   return [...states].find(([, state]) => state !== null)?.[0] ?? changes[0]?.id ?? '';
 }
 
+/** The share is of all samples together, so it can be met while one shard acknowledges nothing. */
+function worstShardText(
+  { hosts, probes, shards }: Facts,
+  counts: (row: Row) => boolean,
+  isLate: (row: Row) => boolean,
+) {
+  const byShard = new Map<number, { all: number; inTime: number }>();
+  for (const { name, rows } of [...hosts, ...probes])
+    for (const row of rows.filter(counts)) {
+      const tally = cached(byShard, shardOf(name as HostId, shards), () => ({ all: 0, inTime: 0 }));
+      tally.all++;
+      if (!isLate(row)) tally.inTime++;
+    }
+  const [worst] = [...byShard].sort(([, one], [, other]) => one.inTime / one.all - other.inTime / other.all);
+  const [shard, { all, inTime }] = present(worst, 'something was sampled');
+  return inTime === all ? '' : `; the worst shard was shard-${shard}, with ${inTime} of ${all} in time`;
+}
+
 export function available(facts: Facts, { share, withinMs, during }: ExpectationOf<'available'>): Finding {
   const window = facts.marks.get(during) ?? facts;
   const isInWindow = ({ sampledAt }: Row) => sampledAt >= window.from && sampledAt < window.to;
@@ -102,7 +121,7 @@ export function available(facts: Facts, { share, withinMs, during }: Expectation
     `${rows.filter((row) => !isLate(row)).length} of ${counted(rows.length, 'sample')} (${(100 * shareOf(rows)).toFixed(1)} %${probed}) ` +
     `were acknowledged within ${inWords(withinMs)}; ` +
     (slowest === Number.POSITIVE_INFINITY ? 'some never were' : `the slowest after ${inWords(slowest)}`);
-  if (shareOf(rows) >= share) return met(evidence);
+  if (shareOf(rows) >= share) return met(evidence + worstShardText(facts, isInWindow, isLate));
 
   const senders = [...facts.hosts, ...facts.probes]
     .map(({ name, rows: own }, at) => ({

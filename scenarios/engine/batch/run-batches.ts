@@ -73,7 +73,7 @@ function suiteOf({ kind, report, entry }: Result, { seeds }: BatchOptions): Suit
   const details = [caseOf(entry) ?? [], seeds === undefined ? [] : `seed ${seedOf(entry)}`].flat();
   const name = details.length === 0 ? entry.scenario.name : `${entry.scenario.name} (${details.join(', ')})`;
   const suite = kind === 'scenario' ? report : { faults: [], expectations: [rulesOf(report)], lastedMs: 0 };
-  return { file: entry.file, report: { ...suite, name } };
+  return { file: entry.file, report: { ...suite, name }, trouble: kind === 'scenario' ? troubleLines(report) : [] };
 }
 
 function withFailures(recording: Recording, { kind, report }: Outcome): Recording {

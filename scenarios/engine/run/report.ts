@@ -170,11 +170,13 @@ const escaped = (text: string): string =>
 export interface Suite {
   readonly file: string;
   readonly report: Pick<Report, 'name' | 'faults' | 'expectations' | 'lastedMs'>;
+  /** The result of `troubleLines`. */
+  readonly trouble: readonly string[];
 }
 
 /** JUnit's XML, as CI systems read it: a suite for each file, a case for each expectation and fault. */
 export function junitXml(reports: readonly Suite[]): string {
-  const suites = reports.map(({ file, report: { name, faults, expectations, lastedMs } }) => {
+  const suites = reports.map(({ file, trouble, report: { name, faults, expectations, lastedMs } }) => {
     const cases = [
       ...expectations.map((one) => ({ name: one.expectation, failure: one.isMet ? null : explanationOf(one) })),
       ...faults.map((fault) => ({
@@ -188,7 +190,9 @@ export function junitXml(reports: readonly Suite[]): string {
       return `    <testcase classname="${escaped(file)}" name="${escaped(what)}">${inner}</testcase>`;
     });
     const head = `name="${escaped(name)}" tests="${cases.length}" failures="${failures}" time="${lastedMs / 1000}"`;
-    return [`  <testsuite ${head}>`, ...body, '  </testsuite>'].join('\n');
+    const lines = trouble.map((line) => `! ${line}`).join('\n');
+    const output = lines === '' ? [] : [`    <system-out>${escaped(lines)}</system-out>`];
+    return [`  <testsuite ${head}>`, ...body, ...output, '  </testsuite>'].join('\n');
   });
   return `<?xml version="1.0" encoding="UTF-8"?>\n<testsuites>\n${suites.join('\n')}\n</testsuites>\n`;
 }

@@ -5,7 +5,13 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { withCauses } from '../../../scenarios/engine/batch/cause.ts';
 import { type Scenario, scenario } from '../../../scenarios/engine/format/scenario.ts';
-import { explanationOf, junitXml, type Report, reportText } from '../../../scenarios/engine/run/report.ts';
+import {
+  explanationOf,
+  junitXml,
+  type Report,
+  reportText,
+  troubleLines,
+} from '../../../scenarios/engine/run/report.ts';
 import { createTimeline } from '../../../scenarios/engine/run/timeline.ts';
 import { simulate } from '../../../scenarios/engine/world/simulate.ts';
 
@@ -109,6 +115,15 @@ test('a shard without a host counts for `available`, and is in the report whatev
   );
 });
 
+test('a share that is met names the worst shard, and the JUnit file names one without a majority', async () => {
+  const steps = [{ at: '1s', fault: 'crash', target: ['broker-1', 'broker-3'], for: '3s' }];
+  const report = await run({ ...FIVE, steps, expect: [{ available: 0.6, within: '2s' }] });
+  assert.is(report.verdict, 'passed');
+  assert.match(report.expectations[0]?.evidence ?? '', /; the worst shard was shard-0, with \d+ of \d+ in time$/);
+  const xml = junitXml([{ file: 'a.yaml', report, trouble: troubleLines(report) }]);
+  assert.match(xml, '<system-out>! shard-0 had no majority for 3 s, from 1 s</system-out>');
+});
+
 test('a failure names the late hosts, and only the step that it needs', async () => {
   const failing = read({
     ...FIVE,
@@ -167,7 +182,7 @@ test('a fault without any effect makes the run invalid', async () => {
     report.faults.map(({ touched }) => touched),
     [1, 0],
   );
-  const xml = junitXml([{ file: 'a<b>.yaml', report }]);
+  const xml = junitXml([{ file: 'a<b>.yaml', report, trouble: [] }]);
   assert.match(xml, /<testsuite name="a test" tests="3" failures="1"/);
   assert.match(
     xml,
