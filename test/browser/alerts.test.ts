@@ -389,6 +389,8 @@ test('after a lost answer, the second attempt leaves one silence, one token and 
   await other.goto(`${cluster.url}/settings?tab=tokens`);
   await other.getByRole('button', { name: 'New token' }).click();
   await other.getByLabel('Name').fill('ci');
+  // The page asks before it revokes the token of the first attempt.
+  other.once('dialog', (question) => void question.accept());
   assert.is(await sendTwice('tokens', 'Create token', 'tokens'), 1);
   await other.goto(`${cluster.url}/checks`);
   await other.getByRole('button', { name: 'Watch a scheduled job' }).click();

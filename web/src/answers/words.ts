@@ -42,7 +42,7 @@ export function problemOf(error: unknown, labels: Labels = {}, isRepeat = false)
   const outage = OUTAGES[error.code];
   if (outage !== undefined) return `The change is not confirmed, because ${outage}. It is safe to try again.`;
   if (isRepeat && error.code === 'ABORTED')
-    return 'The earlier attempt seems to have been saved, so this one has changed nothing. Check it on the page.';
+    return 'This attempt has changed nothing, because your earlier one or somebody else has saved it meanwhile. Check it on the page.';
   const { field = '', message } = error;
   const label = Object.hasOwn(labels, field) ? labels[field] : undefined;
   return inPlainWords(

@@ -44,8 +44,7 @@ const unknown: ClusterHealth = {
   storage: null,
   missing: '',
 };
-/** What the last request has found, and what the pages show of it. */
-let last = { found: unknown, shown: unknown };
+let last = unknown;
 let slowTimer: ReturnType<typeof setTimeout> | undefined;
 
 const [retention, setRetention] = createSignal<Retention | null>(null, {
@@ -80,7 +79,7 @@ function healthOf({ leader, brokers, shards, overloaded = [], storage }: Json<'C
 }
 
 /** Overloaded brokers often fail to answer. */
-const lastOverloaded = () => (Date.now() - answeredAt < OVERLOAD_KEPT_MS ? last.shown.overloaded : []);
+const lastOverloaded = () => (Date.now() - answeredAt < OVERLOAD_KEPT_MS ? last.overloaded : []);
 
 async function ask(signal: AbortSignal): Promise<ClusterHealth> {
   try {
@@ -100,11 +99,11 @@ async function ask(signal: AbortSignal): Promise<ClusterHealth> {
     const isRefused = error instanceof ApiError && error.code === 'UNAVAILABLE';
     const isSilent = isRefused && Date.now() - lastArrival() > SILENT_MS;
     const health = { ...unknown, overloaded: lastOverloaded() };
-    return isSilent ? { ...health, state: 'silent', brokers: last.shown.brokers } : health;
+    return isSilent ? { ...health, state: 'silent', brokers: last.brokers } : health;
   }
 }
 
-async function check(_: undefined, signal: AbortSignal): Promise<typeof last> {
+async function askAndTime(signal: AbortSignal): Promise<ClusterHealth> {
   const askedAt = Date.now();
   slowTimer ??= setTimeout(() => setSlow(true), SLOW_MS);
   const found = await ask(signal);
@@ -115,9 +114,17 @@ async function check(_: undefined, signal: AbortSignal): Promise<typeof last> {
   }
   // A request that fails does not show that the brokers are quick.
   if (answeredAt >= askedAt) setSlow(Date.now() - askedAt >= SLOW_MS);
-  // A problem is shown only if the next request confirms it, because elections take just a fraction of a second.
-  const isSure = found.state === 'quorum' || found.state === 'unknown' || found.state === last.found.state;
-  last = { found, shown: isSure ? found : { ...last.shown, overloaded: found.overloaded } };
+  return found;
+}
+
+async function check(_: undefined, signal: AbortSignal): Promise<ClusterHealth> {
+  let found = await askAndTime(signal);
+  // A new problem is checked by a second request, because elections take just a fraction of a second. Meanwhile, the previous answer ages.
+  if (found.state !== 'quorum' && found.state !== 'unknown' && found.state !== last.state) {
+    await new Promise((resolve) => setTimeout(resolve, UNHEALTHY_POLL_MS));
+    found = await askAndTime(signal);
+  }
+  last = found;
   return last;
 }
 
@@ -125,8 +132,8 @@ export const clusterHealth = createRoot(() => {
   const answer = createAnswer({
     name: 'health of the cluster',
     ask: check,
-    everyMs: (now) => (now?.found.state === 'quorum' && now.found.missing === '' ? HEALTHY_POLL_MS : UNHEALTHY_POLL_MS),
+    everyMs: (now) => (now?.state === 'quorum' && now.missing === '' ? HEALTHY_POLL_MS : UNHEALTHY_POLL_MS),
     inBackground: true,
   });
-  return createMemo((): ClusterHealth => freshValue(answer())?.shown ?? { ...unknown, overloaded: lastOverloaded() });
+  return createMemo((): ClusterHealth => freshValue(answer()) ?? { ...unknown, overloaded: lastOverloaded() });
 });

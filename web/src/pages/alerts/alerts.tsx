@@ -61,7 +61,7 @@ function Notices(props: { data: AlertsData }) {
           All alerts are silenced: nobody is notified {untilText(silencedUntil())}.
         </p>
       </Show>
-      <FailingRules rules={props.data.rules()} />
+      <FailingRules rules={props.data.rules()} areRulesFresh={rules().state === 'fresh'} />
       <Show when={freshValue(receivers())?.receivers.every(({ kind }) => kind === 'heartbeat')}>
         <p class="notice" role="status">
           Nobody is notified of alerts yet.{' '}

@@ -38,9 +38,10 @@ function InhibitionDialog(props: { start: Inhibition; onClose: () => void }) {
       target: form.target === first.target ? target : matchersIn(form.target),
       equal: namesIn(form.equal),
     };
-    const put = (expected: number) =>
-      request('PUT /api/v1/alerts/inhibitions/{name}', { params, body: { ...body, version: expected } });
-    return (await saveAs(params.name, version, put)).warnings;
+    const { warnings } = await saveAs(params.name, { ...body, version }, (sent) =>
+      request('PUT /api/v1/alerts/inhibitions/{name}', { params, body: sent }),
+    );
+    return warnings;
   }
 
   return (

@@ -167,8 +167,8 @@ export function CheckDialog(props: {
       ...(title && { title }),
       ...(start.paused && { paused: true }),
     };
-    const { warnings = [] } = await saveAs(name, version, (expected) =>
-      request('PUT /api/v1/checks/{name}', { params: { name }, body: { ...body, version: expected } }),
+    const { warnings = [] } = await saveAs(name, { ...body, version }, (sent) =>
+      request('PUT /api/v1/checks/{name}', { params: { name }, body: sent }),
     );
     props.onSaved(name);
     return warnings;

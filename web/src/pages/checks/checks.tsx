@@ -61,8 +61,8 @@ function AddForm(props: { data: ChecksData; onMore: (draft: Draft) => void }) {
       const params = { name: same?.name ?? name() };
       const body = { url: url(), ...(title() !== '' && { title: title() }) };
       if (same === undefined)
-        await saveAs(params.name, 0, (version) =>
-          request('PUT /api/v1/checks/{name}', { params, body: { ...body, version } }),
+        await saveAs(params.name, { ...body, version: 0 }, (sent) =>
+          request('PUT /api/v1/checks/{name}', { params, body: sent }),
         );
       show(params.name);
       if (same !== undefined && !wasTried)

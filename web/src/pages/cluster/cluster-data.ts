@@ -24,6 +24,8 @@ export function createClusterData() {
   return {
     layout: () => combine({ status: status(), list: nodes() }),
     map: readMap(),
+    /** Has the state of `links` and `hosts`. */
+    details: () => combine({ links: links(), hosts: hosts() }),
     links: (): readonly Link[] => freshValue(links())?.links ?? [],
     hosts: () => lastValue(hosts())?.hosts ?? [],
   };

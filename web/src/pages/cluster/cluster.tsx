@@ -1,4 +1,5 @@
 // The page "Cluster": brokers, shards and recent events.
+import { Show } from 'solid-js';
 import { lastValue, mapAnswer } from '../../answers/answer.ts';
 import { AnswerNote } from '../../answers/answered.tsx';
 import './cluster.css';
@@ -20,6 +21,9 @@ export function Cluster() {
         <span class="muted small">{lastValue(status())?.clusterId}</span>
       </div>
       <AnswerNote answer={status()} what="the state of the cluster" />
+      <Show when={status().state === 'fresh'}>
+        <AnswerNote answer={data.details()} what="the connections and the hosts" />
+      </Show>
       <MissingHistory status={lastValue(status())} />
       <div class="cluster">
         <Brokers data={data} />

@@ -15,7 +15,8 @@ export function Events(props: { data: ClusterData }) {
       }),
     [],
   );
-  const isKnown = () => props.data.layout().state === 'fresh' && props.data.map().state === 'fresh';
+  const isKnown = () =>
+    [props.data.layout(), props.data.map(), props.data.details()].every(({ state }) => state === 'fresh');
   return (
     <section class="card part">
       <header>

@@ -73,7 +73,7 @@ export function HostHead(props: { host: ShownHost }) {
       <Show when={source.host()}>{(host) => <Facts host={host()} table={props.host.values()} />}</Show>
       <Show when={broker === '' && source.host()}>{(host) => <Presence host={host()} onChoose={view.zoom} />}</Show>
       <AnswerNote answer={source.answer()} what="this host" />
-      <PlannedChanges hostId={id} />
+      <PlannedChanges hostId={id} isHostFresh={source.answer().state === 'fresh'} />
       <AlertsHere path={hostPath(id)} />
       <HostChanges hostId={id} />
       <Index each={notices()}>

@@ -2,6 +2,7 @@
 import { createMemo, Index, Show } from 'solid-js';
 import { uptimeText } from '../../../../src/core/base/text/rounding.ts';
 import { lastValue } from '../../answers/answer.ts';
+import { noteOf } from '../../answers/answered.tsx';
 import { createRouteAnswer } from '../../answers/read.ts';
 import type { Range } from '../../charts/time-view.ts';
 import { dayAndTime } from '../../parts/format.ts';
@@ -49,7 +50,18 @@ export function Presence(props: { host: Host; onChoose: (range: Range) => void }
   });
 
   return (
-    <Show when={shown()}>
+    <Show
+      when={shown()}
+      fallback={
+        <Show when={noteOf(uptime(), 'the uptime')}>
+          {(note) => (
+            <span class="muted small" title={note()}>
+              gaps unknown
+            </span>
+          )}
+        </Show>
+      }
+    >
       {(day) => {
         const part = (seconds: number) => `${(100 * seconds) / (day().to - day().from)}%`;
         return (

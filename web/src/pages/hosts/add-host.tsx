@@ -12,7 +12,7 @@ import { Field, labelsIn } from '../../parts/form-dialog.tsx';
 import { ManualLink } from '../../parts/manual-link.tsx';
 import { Notice, Problem } from '../../parts/problem.tsx';
 import { may } from '../../store/session.ts';
-import { createTokenCleaner } from '../settings/lost-tokens.ts';
+import { createTokenMaker } from '../settings/lost-tokens.ts';
 import { agentFlags, BOXES } from './agent-choices.ts';
 import { type Install, installScript } from './install-script.ts';
 import './add-host.css';
@@ -30,14 +30,11 @@ function Commands(props: { install: Install; agent: HostAgent; flags: readonly s
   const token = () => tokens().get(JSON.stringify(rightsOfHost(props.agent))) ?? '';
   let place!: HTMLDivElement;
 
-  let revokeLost = createTokenCleaner();
+  const makeToken = createTokenMaker();
   const creation = createChange(async (agent: HostAgent) => {
     const rights = rightsOfHost(agent);
     const body = { role: 'agent', name: tokenNameOf(agent.name), ...rights } as const;
-    await revokeLost(body.name, body.role);
-    const created = await request('POST /api/v1/tokens', { body });
-    // This token has arrived, so a further one must not revoke it.
-    revokeLost = createTokenCleaner();
+    const created = await makeToken(body, () => request('POST /api/v1/tokens', { body }));
     setTokens(new Map(tokens()).set(JSON.stringify(rights), created.token));
     place.querySelector<HTMLElement>('.command button')?.focus();
   });

@@ -96,6 +96,7 @@ export function SystemMap() {
           <Problem text={system.faults.change.problem()} />
           <Show when={system.isKnown()}>
             <AnswerNote answer={system.faults.answer()} what="the faults" />
+            <AnswerNote answer={system.ring()} what="the shards" />
           </Show>
           <Show when={system.parts().size > 0}>
             <Diagram system={system} replayed={replay.event()} />

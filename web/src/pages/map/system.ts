@@ -80,6 +80,7 @@ export function createSystem() {
     members,
     changes,
     map,
+    ring,
     faults,
     hosts,
     isKnown: () => !isSilent(),

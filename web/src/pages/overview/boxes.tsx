@@ -1,7 +1,7 @@
 // The smaller parts of the first page.
 import { createMemo, Index, Show } from 'solid-js';
 import { type Answer, freshValue, lastValue } from '../../answers/answer.ts';
-import { AnswerNote } from '../../answers/answered.tsx';
+import { AnswerNote, noteOf } from '../../answers/answered.tsx';
 import { createAnswer, createRouteAnswer } from '../../answers/read.ts';
 import { link } from '../../frame/address.ts';
 import { type Json, request } from '../../parts/api.ts';
@@ -123,7 +123,7 @@ export function LatestChanges() {
   });
   const answer = () => lastValue(changes());
   return (
-    <Show when={answer()?.annotations.length || changes().state === 'failed'}>
+    <Show when={answer()?.annotations.length || noteOf(changes(), 'the changes')}>
       <section class="card box" data-answer={changes().state}>
         <header>
           <h2>What changed</h2>

@@ -54,9 +54,7 @@ export function ProviderDialog(props: { before: Json<'Provider'> | null; onClose
       roles: rolesOf(roles),
       scopes: namesIn(scopes),
     };
-    return saveAs('provider', form().version, (version) =>
-      request('PUT /api/v1/login/provider', { body: { ...form(), ...parsed, version } }),
-    );
+    return saveAs('provider', { ...form(), ...parsed }, (body) => request('PUT /api/v1/login/provider', { body }));
   }
 
   return (
@@ -92,8 +90,8 @@ export function ProxyDialog(props: { before: Json<'ProxyLogin'> | null; onClose:
   const [maxRole, setMaxRole] = createSignal(before?.maxRole ?? 'operator');
   const saveAs = createSaver('a setting for the', () => request('GET /api/v1/login/proxy'));
   const save = () =>
-    saveAs('login by a proxy', before?.version ?? 0, (version) =>
-      request('PUT /api/v1/login/proxy', { body: { roles: rolesOf(roles()), maxRole: maxRole(), version } }),
+    saveAs('login by a proxy', { roles: rolesOf(roles()), maxRole: maxRole(), version: before?.version ?? 0 }, (body) =>
+      request('PUT /api/v1/login/proxy', { body }),
     );
 
   return (

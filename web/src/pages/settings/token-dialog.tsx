@@ -5,7 +5,7 @@ import { request } from '../../parts/api.ts';
 import { Field, FormDialog, labelsIn, namesIn } from '../../parts/form-dialog.tsx';
 import { whenText } from '../../parts/format.ts';
 import { Select } from '../../parts/select.tsx';
-import { createTokenCleaner } from './lost-tokens.ts';
+import { createTokenMaker } from './lost-tokens.ts';
 
 export const TITLES = { login: 'Add a colleague', token: 'New token' } as const;
 export type Kind = keyof typeof TITLES;
@@ -27,7 +27,7 @@ export function TokenDialog(props: { kind: Kind; onCreated: (created: Created) =
   const [hosts, setHosts] = createSignal('');
   const [labels, setLabels] = createSignal('');
   const [runsChecks, setRunsChecks] = createSignal(false);
-  const revokeLost = createTokenCleaner();
+  const makeToken = createTokenMaker();
 
   async function create(): Promise<Created> {
     const common = { name: name().trim(), ...(expires().trim() !== '' && { expires: expires() }) };
@@ -48,8 +48,7 @@ export function TokenDialog(props: { kind: Kind; onCreated: (created: Created) =
   }
 
   async function save(): Promise<string[]> {
-    await revokeLost(name().trim(), role());
-    props.onCreated(await create());
+    props.onCreated(await makeToken({ name: name().trim(), role: role() }, create));
     return [];
   }
 

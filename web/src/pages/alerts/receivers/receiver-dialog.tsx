@@ -170,10 +170,10 @@ function createReceiverForm(before: Receiver | undefined, props: { name: string;
     ...(form.kind === before?.kind && before.alertmanager && { alertmanager: before.alertmanager }),
   });
 
-  function call(version = before?.version ?? 0) {
+  function call() {
     // With the version, the brokers keep the fields that the dialog does not send.
     const body: Json<'NewReceiver'> = {
-      version,
+      version: before?.version ?? 0,
       ...(form.kind === 'rotation' ? { rotation: rotation.body() } : address()),
       ...(form.kind !== 'heartbeat' && routing()),
     };
@@ -210,8 +210,9 @@ export function ReceiverDialog(props: {
   const { form, setForm, bound, isFallback, setFallback, hasLogLines, setLogLines, hours, rotation, ...draft } =
     createReceiverForm(before, props);
   const saveAs = createReceiverSaver();
-  const put = (version: number) => request('PUT /api/v1/alerts/receivers/{name}', draft.call(version));
-  const save = () => saveAs(draft.name(), before?.version ?? 0, put).catch(throwWithLabels);
+  const put = (body: Json<'NewReceiver'>) =>
+    request('PUT /api/v1/alerts/receivers/{name}', { params: { name: draft.name() }, body });
+  const save = async () => saveAs(draft.name(), draft.call().body, put).catch(throwWithLabels);
   const about = () => (form.kind === '' ? undefined : KINDS[form.kind as Kind]);
   const others = () =>
     props.all.flatMap(({ name, kind }) => (kind === 'heartbeat' || name === draft.name() ? [] : name));

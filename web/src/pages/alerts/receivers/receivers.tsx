@@ -103,11 +103,8 @@ export function Receivers(props: { data: AlertsData }) {
   const [open, setOpen] = createSignal<{ readonly before?: Receiver } | null>(null);
   const saveAs = createReceiverSaver();
   const adding = createChange((valid: string) =>
-    saveAs(valid, 0, (version) =>
-      request('PUT /api/v1/alerts/receivers/{name}', {
-        params: { name: valid },
-        body: { url: url(), dashboard: dashboardUrl, version },
-      }),
+    saveAs(valid, { url: url(), dashboard: dashboardUrl, version: 0 }, (body) =>
+      request('PUT /api/v1/alerts/receivers/{name}', { params: { name: valid }, body }),
     ),
   );
 

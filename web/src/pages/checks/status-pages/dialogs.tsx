@@ -33,9 +33,10 @@ export function PageDialog(props: { start: PageDraft; checks: readonly Check[]; 
     if (chosen.length === 0) throw new Error('Choose at least one check.');
     if (new Map(chosen).size < chosen.length) throw new Error('Two checks have the same public name. Rename one.');
     const body = { title: form.title.trim(), checks: Object.fromEntries(chosen) };
-    const put = (expected: number) =>
-      request('PUT /api/v1/status-pages/{name}', { params, body: { ...body, version: expected } });
-    return (await saveAs(params.name, version, put)).warnings;
+    const { warnings } = await saveAs(params.name, { ...body, version }, (sent) =>
+      request('PUT /api/v1/status-pages/{name}', { params, body: sent }),
+    );
+    return warnings;
   }
 
   return (
