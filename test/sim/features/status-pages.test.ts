@@ -143,6 +143,17 @@ test('a note outlasts a change of its page, moves to the history when it ends, a
   assert.match(await later(), /is unknown/);
 });
 
+test('a note that is sent again under its id is published once, with its last text', async () => {
+  const { world, call } = await started();
+  await call('PUT', 'status-pages/acme', PAGE);
+  const first = await call('POST', 'status-pages/acme/notes', { id: '3', text: 'Paymnts fail' });
+  await world.advance(1_000);
+  await call('POST', 'status-pages/acme/notes', { id: '3', text: 'Payments fail' });
+  const other = await call('POST', 'status-pages/acme/notes', { text: 'Mail is slow' });
+  assert.notEqual(other['id'], '3');
+  assert.deepEqual((await call('GET', 'status-pages/acme'))['notes'], [{ ...first, text: 'Payments fail' }, other]);
+});
+
 test('a short outage does not end in the future, and the headline tells of maintenance', async () => {
   const { world, call, visit, json } = await started();
   await call('POST', 'checks/inner-job/ping/fail');

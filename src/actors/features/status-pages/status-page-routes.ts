@@ -1,4 +1,5 @@
 // Status pages and their notes in a broker. The list has all that a dashboard needs to publish them, except the history.
+import { checkName } from '../../../core/base/check-name.ts';
 import { invalidArgument, notFound, VedetteError } from '../../../core/base/errors.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
@@ -25,9 +26,9 @@ import {
 
 const { notesMax, noteLengthMax } = limits.statusPages;
 
-function noteOf(body: Json<'NewStatusNote'>, id: string, now: Millis): Note {
+function noteOf(body: Json<'NewStatusNote'>, id: string, now: Millis, usualStartMs = now): Note {
   const times = new URLSearchParams({ start: String(body.start ?? ''), end: String(body.end ?? '') });
-  const [startMs, endMs] = [timeOf(times, 'start', now) ?? now, timeOf(times, 'end', now)];
+  const [startMs, endMs] = [timeOf(times, 'start', now) ?? usualStartMs, timeOf(times, 'end', now)];
   for (const [field, ms] of [
     ['start', startMs],
     ['end', endMs ?? now],
@@ -93,7 +94,10 @@ export function statusPageRoutes(ports: DocumentPorts, checks: Pick<Checks, 'nam
       await notes.write(name, next, version);
       return changed(note, `${verb} the note ${JSON.stringify(note.text)} on the status page ${name}`);
     }
-    return { all, take, save, nextId: String(version + 1) };
+    // A caller may have chosen a number as an id.
+    let number = version + 1;
+    while (all.some(({ id }) => id === String(number))) number++;
+    return { all, take, save, nextId: String(number) };
   }
 
   return [
@@ -111,7 +115,10 @@ export function statusPageRoutes(ports: DocumentPorts, checks: Pick<Checks, 'nam
     }),
     route('POST /api/v1/status-pages/{name}/notes', async ({ params, body }) => {
       const { all, save, nextId } = await openNotes(params.name);
-      const note = noteOf(body, nextId, now());
+      const id = body.id === undefined ? nextId : checkName(body.id, 'id');
+      const before = all.find((each) => each.id === id);
+      const note = noteOf(body, id, now(), before?.startMs);
+      if (before !== undefined) return save(all.with(all.indexOf(before), note), 'replaced', note);
       // A request is repeated if its answer was lost.
       const isSame = ({ kind, text, startMs, endMs }: Note): boolean =>
         kind === note.kind &&

@@ -2,6 +2,7 @@
 import { For, Show } from 'solid-js';
 import { createStore } from 'solid-js/store';
 import { takePublicName, withoutAddress } from '../../../../../src/core/features/checks/guess.ts';
+import type { Attempt } from '../../../answers/change.ts';
 import { createSaver } from '../../../answers/save-document.ts';
 import { type Json, request } from '../../../parts/api.ts';
 import { Checkbox } from '../../../parts/checkbox.tsx';
@@ -91,8 +92,9 @@ export function PageDialog(props: { start: PageDraft; checks: readonly Check[]; 
 export function NoteDialog(props: { name: string; onClose: () => void }) {
   const [form, setForm] = createStore({ text: '', start: '', end: '', isPlanned: false });
 
-  async function save(): Promise<readonly string[]> {
+  async function save(attempt: Attempt): Promise<readonly string[]> {
     const body: Json<'NewStatusNote'> = {
+      id: attempt.id,
       text: form.text,
       kind: form.isPlanned ? 'maintenance' : 'incident',
       ...(form.start !== '' && { start: Date.parse(form.start) }),

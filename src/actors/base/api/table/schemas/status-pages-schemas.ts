@@ -52,6 +52,7 @@ export const statusPageSchemas = {
   NewStatusPage: z.strictObject({ title: text.exactOptional(), checks, version: version.exactOptional() }),
   StatusNote,
   NewStatusNote: z.strictObject({
+    id: text.exactOptional().describe('Replaces the note with this id, if there is one. By default, a new number.'),
     text,
     kind: kind.exactOptional().describe('By default, `incident`.'),
     start: moment.describe('Milliseconds, or a time such as 2026-01-31T12:00Z. By default, now.'),
