@@ -76,6 +76,27 @@ test('without the dashboard, the page shows a lost connection, and later reconne
   await page.locator('[data-host][data-state="online"]').waitFor();
 });
 
+test('an empty panel stops saying so as soon as the connection is lost', async ({ cluster, browser }) => {
+  const page = await browser.newPage();
+  page.setDefaultTimeout(TIMEOUT);
+  const body = JSON.stringify({ panels: [{ title: 'Down', kind: 'table', queries: [{ promql: 'up == 7' }] }] });
+  const headers = { 'Content-Type': 'application/json' };
+  await fetch(`${cluster.url}/api/v1/dashboards/empty`, { method: 'PUT', headers, body });
+  await page.goto(`${cluster.url}/dashboards/empty?window=86400`);
+  const none = page.getByText('No series at this time.');
+  await none.waitFor();
+  const pid = await cluster.pid('dashboard');
+  process.kill(pid, 'SIGSTOP');
+  try {
+    await page.getByText('Connection lost, trying again.').waitFor();
+    assert.is(await none.count(), 0);
+  } finally {
+    process.kill(pid, 'SIGCONT');
+  }
+  await none.waitFor();
+  await page.close();
+});
+
 test('when a laptop wakes up, the page is live at once, and requests only recent rows', async ({
   cluster,
   browser,

@@ -7,6 +7,7 @@ import {
   createMemo,
   createSignal,
   createUniqueId,
+  on,
   onCleanup,
   untrack,
 } from 'solid-js';
@@ -34,6 +35,8 @@ export interface ReadOptions<Value> {
   readonly isPaused?: Accessor<boolean>;
   /** Also asks while the tab is hidden. */
   readonly inBackground?: boolean;
+  /** Only for the question that finds out if the page is cut off: `noteCutOff` does not make its answer old. */
+  readonly ignoresCutOff?: boolean;
   /** After a change of the input, shows the previous value as old until the new one arrives. */
   readonly keepsPrevious?: boolean;
   /** Makes the value a store, in which the items of lists keep their identity by this field. So their rows keep the focus. */
@@ -69,6 +72,12 @@ const REFUSALS = ['INVALID_ARGUMENT', 'RESOURCE_EXHAUSTED'];
 // `networkMode`: a browser that is offline still reaches a dashboard on its own machine.
 const queries = new QueryClient({ defaultOptions: { queries: { retry: false, networkMode: 'always' } } });
 queries.mount();
+
+/** When the page learned that it is cut off from the dashboard or the brokers; 0 while it is not. */
+const [cutOffMs, setCutOffMs] = createSignal(0);
+
+/** While the page is cut off, no earlier value that can change is fresh. Each is asked for again, because the dashboard answers some alone. */
+export const noteCutOff = (isCutOff: boolean): void => void setCutOffMs(isCutOff ? Date.now() : 0);
 
 type Meta = { readonly changes: (last: unknown) => boolean };
 
@@ -176,13 +185,20 @@ export function createAnswer<Value, Input = undefined>(question: Question<Input,
 
   const data = createMemo(() => result().data);
   const value = rowKey === undefined ? data : keepRows(data, rowKey);
+  const isBeforeCutOff = (): boolean =>
+    question.ignoresCutOff !== true && changes(data()) && result().dataUpdatedAt < cutOffMs();
+  createComputed(
+    on(cutOffMs, () => isBeforeCutOff() && options().enabled && void observer.refetch({ cancelRefetch: false }), {
+      defer: true,
+    }),
+  );
   function problem(): string | null {
     const { isFetching, isPlaceholderData, dataUpdatedAt } = result();
     if (failure() !== null) return reasonOf(failure());
     if (isFetching && browserNow() - askedMs() > patienceMs) return noAnswer(patienceMs);
     // The value is from an earlier visit to the page, or from before the tab was hidden.
     const isAged = browserNow() - dataUpdatedAt > (pause(data()) ?? Infinity) + patienceMs;
-    return isPlaceholderData || isAged ? '' : null;
+    return isPlaceholderData || isAged || isBeforeCutOff() ? '' : null;
   }
   let atMs = 0;
   const answer = createMemo(

@@ -1,9 +1,9 @@
 // The health of the cluster. It is read every few seconds, and more often while something is wrong.
-import { createMemo, createRoot, createSignal } from 'solid-js';
+import { createComputed, createMemo, createRoot, createSignal } from 'solid-js';
 import { freshValue } from '../answers/answer.ts';
-import { createAnswer } from '../answers/read.ts';
+import { createAnswer, noteCutOff } from '../answers/read.ts';
 import { type Json, ApiError, request } from '../parts/api.ts';
-import { isSubscribed, lastArrival } from '../stream/connection.ts';
+import { isSubscribed, lastArrival, linkState } from '../stream/connection.ts';
 import { fetchHosts } from './long-lists.ts';
 
 export interface ClusterHealth {
@@ -134,6 +134,15 @@ export const clusterHealth = createRoot(() => {
     ask: check,
     everyMs: (now) => (now?.state === 'quorum' && now.missing === '' ? HEALTHY_POLL_MS : UNHEALTHY_POLL_MS),
     inBackground: true,
+    ignoresCutOff: true,
   });
   return createMemo((): ClusterHealth => freshValue(answer()) ?? { ...unknown, overloaded: lastOverloaded() });
+});
+
+createRoot(() => {
+  const lostPart = createMemo(() => {
+    if (linkState() === 'lost') return 'dashboard';
+    return clusterHealth().state === 'silent' ? 'brokers' : null;
+  });
+  createComputed(() => noteCutOff(lostPart() !== null));
 });

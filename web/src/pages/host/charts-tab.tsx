@@ -129,8 +129,8 @@ export function ChartsTab(props: { host: ShownHost }) {
       <Show when={leaderless().at(-1)}>
         {(last) => (
           <p class="muted small leaderless">
-            <i /> {timeOfDay(last()[0] * 1000)}: shard {source.host()?.shard} had no leader.
-            {(broker !== '' || host.hasAgent()) && ' The host kept its rows and sent them afterwards.'}
+            <i /> {timeOfDay(last()[0] * 1000)}: shard {source.host()?.shard} lost its leader.
+            {(broker !== '' || host.hasAgent()) && ' While a shard has none, its hosts keep their rows.'}
           </p>
         )}
       </Show>

@@ -22,7 +22,7 @@ const rankOf = ({ active }: Target): number => HEALTHS.indexOf(active?.health ??
 const withHealth = (targets: readonly Target[], health: string) =>
   targets.filter(({ active }) => active?.health === health);
 
-function Job(props: { name: string; targets: readonly Target[] }) {
+function Job(props: { name: string; targets: readonly Target[]; isFresh: boolean }) {
   const [limit, setLimit] = createSignal(ROWS_SHOWN);
   // Rows are kept by their ids, so that an open one stays open when the next answer comes.
   const shown = createMemo(() => new Map(props.targets.slice(0, limit()).map((target) => [target.id, target])));
@@ -32,13 +32,15 @@ function Job(props: { name: string; targets: readonly Target[] }) {
     <section class="card job" data-job={props.name}>
       <header>
         <h2>{props.name}</h2>
-        <For each={counts()} fallback={<span class="pill">{props.targets.length} dropped</span>}>
-          {([health, all]) => (
-            <span class="pill" data-tone={health === 'down' ? 'bad' : ''}>
-              {all} {health}
-            </span>
-          )}
-        </For>
+        <Show when={props.isFresh}>
+          <For each={counts()} fallback={<span class="pill">{props.targets.length} dropped</span>}>
+            {([health, all]) => (
+              <span class="pill" data-tone={health === 'down' ? 'bad' : ''}>
+                {all} {health}
+              </span>
+            )}
+          </For>
+        </Show>
       </header>
       <For each={[...shown().keys()]}>
         {(id) => <Show when={shown().get(id)}>{(target) => <TargetRow target={target()} />}</Show>}
@@ -99,6 +101,7 @@ function Nothing(props: { isDropped: boolean }) {
 function List(props: { state: 'active' | 'dropped' }) {
   const data = createTargetsData(props.state);
   const [limit, setLimit] = createSignal(JOBS_SHOWN);
+  const isFresh = () => data.answer().state === 'fresh';
   const search = () => query('q') ?? '';
   const health = () => HEALTHS.find((name) => name === query('state')) ?? null;
   const found = createMemo(() => {
@@ -127,7 +130,7 @@ function List(props: { state: 'active' | 'dropped' }) {
                 onClick={() => setQuery({ state: health() === name ? null : name })}
               >
                 <HealthMark health={name} />
-                {withHealth(found(), name).length} {name}
+                {isFresh() ? `${withHealth(found(), name).length} ${name}` : `last seen ${name}`}
               </button>
             )}
           </For>
@@ -165,7 +168,7 @@ function List(props: { state: 'active' | 'dropped' }) {
             </Show>
             <div class="jobs">
               <For each={[...jobs().keys()].slice(0, limit())}>
-                {(name) => <Job name={name} targets={jobs().get(name) ?? []} />}
+                {(name) => <Job name={name} targets={jobs().get(name) ?? []} isFresh={isFresh()} />}
               </For>
               <Show when={jobs().size > limit()}>
                 <button type="button" onClick={() => setLimit(limit() + JOBS_SHOWN)}>
