@@ -91,6 +91,31 @@ test('a save that has failed, or whose answer was lost, is tried again and adds 
   await send('DELETE', 'dashboards/twice');
 });
 
+test('a move whose answer was lost is not offered again once the page shows it', async () => {
+  const panels = ['A', 'B', 'C'].map((title) => ({ title, queries: [{ promql: MEMORY }] }));
+  await send('PUT', 'dashboards/moved', { panels });
+  await page.goto(`${cluster.url}/dashboards/moved?edit=1`);
+  await page.route('**/api/v1/dashboards/moved', async (route) => {
+    if (route.request().method() !== 'PUT') return route.continue();
+    await route.fetch();
+    await route.fulfill({ status: 503, json: { error: { code: 'UNAVAILABLE', message: 'the answer is lost' } } });
+  });
+  await press('Move down: A');
+  await page.getByRole('button', { name: 'Move up: B', disabled: true }).waitFor();
+  assert.is(await page.getByText('The change is not confirmed').count(), 0);
+  await page.unrouteAll({ behavior: 'ignoreErrors' });
+  await send('DELETE', 'dashboards/moved');
+});
+
+test('a variable that a panel uses is not removed, and the page names the panel at once', async () => {
+  const panels = [{ title: 'Memory', queries: [{ promql: `${MEMORY}{instance="$h"}` }] }];
+  await send('PUT', 'dashboards/used', { panels, variables: [{ name: 'h', kind: 'text' }] });
+  await page.goto(`${cluster.url}/dashboards/used?edit=1`);
+  await press('Remove $h');
+  await page.getByText('First change or remove what uses $h: Memory.').waitFor();
+  await send('DELETE', 'dashboards/used');
+});
+
 test('a live chart of a week asks for whole steps, and still shows a host that has just begun', async () => {
   const asked = page.waitForRequest(/query_range/);
   await page.goto(`${cluster.url}/explore?q=${MEMORY}{instance="web-1"}&name={{instance}}&window=604800`);

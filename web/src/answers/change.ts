@@ -30,19 +30,31 @@ const REFRESH_MS = 1_500;
 const newId = (): string =>
   Array.from(crypto.getRandomValues(new Uint8Array(8)), (byte) => byte.toString(16).padStart(2, '0')).join('');
 
-/** After each attempt, all answers of the page that have `everyMs` are asked for again. */
+/**
+ * After each attempt, all answers of the page that have `everyMs` are asked for again.
+ * @param isSettled true once the page shows what has become of an attempt without an answer. It then no longer offers to try again.
+ * Give it for a change such as a move, which builds on what the page shows, and so would be made twice.
+ */
 export function createChange<Input = void, Result = unknown>(
   send: (input: Input, attempt: Attempt) => Promise<Result>,
   labels?: Labels,
+  isSettled?: (input: Input) => boolean,
 ): Change<Input, Result> {
   const [isUnderWay, setUnderWay] = createSignal(false);
   const [problem, setProblem] = createSignal<string | null>(null);
+  const [unanswered, setUnanswered] = createSignal<{ readonly input: Input }>();
   let attempt: Attempt = { id: newId(), isRepeat: false };
+  function hasSettled(): boolean {
+    const last = unanswered();
+    return last !== undefined && isSettled?.(last.input) === true;
+  }
 
   async function run(input: Input): Promise<{ result: Result } | undefined> {
     if (isUnderWay()) return undefined;
+    if (hasSettled()) attempt = { id: newId(), isRepeat: false };
     setUnderWay(true);
     setProblem(null);
+    setUnanswered(undefined);
     try {
       const result = await within(GIVE_UP_MS, async () => send(input, attempt));
       attempt = { id: newId(), isRepeat: false };
@@ -50,14 +62,17 @@ export function createChange<Input = void, Result = unknown>(
       return { result };
     } catch (error) {
       setProblem(problemOf(error, labels, attempt.isRepeat));
-      if (isTransient(error)) attempt = { id: attempt.id, isRepeat: true };
+      if (isTransient(error)) {
+        attempt = { id: attempt.id, isRepeat: true };
+        setUnanswered({ input });
+      }
       void refreshAnswers();
       return undefined;
     } finally {
       setUnderWay(false);
     }
   }
-  return { run, isUnderWay, problem };
+  return { run, isUnderWay, problem: () => (hasSettled() ? null : problem()) };
 }
 
 /** For `catch`: what is already gone counts as deleted, because an earlier attempt may have done that. */

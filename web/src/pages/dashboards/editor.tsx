@@ -2,7 +2,6 @@
 import { type Accessor, createMemo, createSignal, For, type JSX, Show } from 'solid-js';
 import type { Panel, Variable } from '../../../../src/core/features/saved-dashboards/model.ts';
 import { variablesIn } from '../../../../src/core/features/saved-dashboards/variables.ts';
-import { fresh } from '../../answers/answer.ts';
 import { confirmDeletion, createChange } from '../../answers/change.ts';
 import type { TimeView } from '../../charts/time-view.ts';
 import { go, link, query, setQuery } from '../../frame/address.ts';
@@ -37,8 +36,8 @@ interface Editing {
   readonly inExplore: (panel?: Panel) => string;
 }
 
-/** Names what uses a variable, in a sentence. */
-function usersOf({ name }: Variable, { panels, variables = [] }: Dashboard): string[] {
+/** Says why a variable cannot be removed yet; undefined if nothing uses it. */
+function refusalOf({ name }: Variable, { panels, variables = [] }: Dashboard): string | undefined {
   const users = [
     ...panels.flatMap((panel, at) =>
       panel.repeat === name || variablesIn(JSON.stringify(panel)).includes(name)
@@ -47,13 +46,17 @@ function usersOf({ name }: Variable, { panels, variables = [] }: Dashboard): str
     ),
     ...variables.flatMap((other) => (namesUsedBy(other).includes(name) ? `$${other.name}` : [])),
   ];
-  return users.length === 0 ? [] : [`It is used by: ${users.join(', ')}.`];
+  return users.length === 0 ? undefined : `First change or remove what uses $${name}: ${users.join(', ')}.`;
 }
 
 export function createEditor(dashboard: Accessor<Dashboard>, { view, hosts, variables }: Shown) {
   const { name } = dashboard();
   // All buttons share one change, because a second one would have the old version.
-  const saving = createChange((next: Dashboard) => saveDashboard(name, next));
+  const saving = createChange(
+    (next: Dashboard) => saveDashboard(name, next),
+    undefined,
+    (sent) => dashboard().version !== sent.version,
+  );
   const isOn = createMemo(() => query('edit') !== null && may('operator'));
   const [opened, setOpened] = createSignal<{ Dialog: Dialog; before: Dashboard } | null>(null);
   const editing: Editing = {
@@ -97,7 +100,7 @@ export function createEditor(dashboard: Accessor<Dashboard>, { view, hosts, vari
                   needs="operator"
                   label={`Remove $${variable.name}`}
                   question={`Remove the variable $${variable.name}?`}
-                  dependents={fresh(usersOf(variable, dashboard()))}
+                  refusal={refusalOf(variable, dashboard())}
                   onDelete={() => removeVariable(variable)}
                 />
               </span>
