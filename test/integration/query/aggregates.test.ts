@@ -340,4 +340,11 @@ test('the metrics count queries that shared the result of another one', async ()
   assert.ok(hitsNow - hits > 80, `only ${hitsNow - hits} of 100 shared a result`);
 });
 
+test('a rate of a gauge has a warning, unless the name may be a counter', async () => {
+  const answerTo = async (metric: string) =>
+    JSON.stringify((await ask(cluster.url, `/api/v1/topk?metric=${metric}&fn=rate&${RANGE}`)).body);
+  assert.match(await answerTo('system.cpu.utilization'), 'is a gauge, but rate is for counters');
+  for (const metric of ['system.cpu.time', 'web.load']) assert.not.match(await answerTo(metric), 'is a gauge');
+});
+
 test.run();

@@ -3,6 +3,7 @@ import { invalidArgument, renameField } from '../../../core/base/errors.ts';
 import { foreignLabelWarnings } from '../../../core/base/text/foreign-patterns.ts';
 import { timeoutFactorFor } from '../../../core/data/history/timeout-factor.ts';
 import type { Millis } from '../../../core/base/ids.ts';
+import { hostMetrics } from '../../../core/data/model/host-metrics.ts';
 import { labelsFrom } from '../../../core/data/model/names.ts';
 import { vedette } from '../../../core/data/proto/proto.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
@@ -50,15 +51,33 @@ export function aggregateRoutes(pool: QueryPool, clock: Clock): Route[] {
   }
 
   return [
-    route('GET /api/v1/aggregate', ({ query, signal }) => {
+    route('GET /api/v1/aggregate', async ({ query, signal }) => {
       checkParameters(query, 'GET /api/v1/aggregate');
-      return inEitherSpelling({ pool, clock, signal }, query, 'metric', aggregate);
+      return withGaugeWarnings(query, await inEitherSpelling({ pool, clock, signal }, query, 'metric', aggregate));
     }),
-    route('GET /api/v1/topk', ({ query, signal }) => {
+    route('GET /api/v1/topk', async ({ query, signal }) => {
       checkParameters(query, 'GET /api/v1/topk');
-      return inEitherSpelling({ pool, clock, signal }, query, 'metric', topK);
+      return withGaugeWarnings(query, await inEitherSpelling({ pool, clock, signal }, query, 'metric', topK));
     }),
   ];
+}
+
+/** Only the agent's own metrics are surely gauges: a counter of another program is stored as one if it comes without its type. */
+const GAUGES: ReadonlySet<string> = new Set(
+  Object.entries(hostMetrics).flatMap(([name, { kind }]) => (kind === 'gauge' ? name : [])),
+);
+
+function withGaugeWarnings<Answer extends { readonly warnings?: readonly string[] }>(
+  query: URLSearchParams,
+  answer: Answer,
+): Answer {
+  const fn = query.get('fn');
+  if (fn !== 'rate' && fn !== 'increase') return answer;
+  const names = new Set(listOf(query, 'metric').map((selector) => selector.split('{')[0] ?? ''));
+  const warnings = [...names]
+    .filter((name) => GAUGES.has(name))
+    .map((name) => `${name} is a gauge, but ${fn} is for counters, and takes each fall for a reset; use avg or max`);
+  return warnings.length === 0 ? answer : { ...answer, warnings: [...(answer.warnings ?? []), ...warnings] };
 }
 
 /** Asks again if the answer warns about a name, and the metrics in the parameter `field` are stored in their other spelling. */
