@@ -27,15 +27,18 @@ const hourOf = (query: string) => (ms: Millis) => {
   return `${rangePath(query, { startMs: endMs - HOUR_MS, endMs, stepMs: STEP_MS })}&nocache=1`;
 };
 
+/** A broker shares the result of equal requests for a second, so each call ends at another millisecond. */
+let calls = 0;
+
 /** The range ends between two rows, because the stores differ in whether it includes its start. */
 function top10(title: string, spanMs: Millis, metric: typeof CPU, answer: Call['answer']): Call {
-  const between = (ms: Millis) => ms - (ms % 1_000) + 500;
+  const between = (ms: Millis) => ms - (ms % 1_000) + 1 + (calls++ % 998);
+  const query = (endMs: Millis) => ({ metric: metric.stored, k: '10', start: `${endMs - spanMs}`, end: `${endMs}` });
   return {
     title,
     answer,
     promql: (ms) => instant(`topk(10, avg_over_time(${metric.promql}[${spanMs / 1_000}s]))`)(between(ms)),
-    rest: (ms) =>
-      path('/api/v1/topk', { metric: metric.stored, k: '10', start: `${between(ms) - spanMs}`, end: `${between(ms)}` }),
+    rest: (ms) => path('/api/v1/topk', query(between(ms))),
   };
 }
 

@@ -1,6 +1,6 @@
 // Queries read the rows that are in no history file yet from the shard's log (history/shard-history.ts).
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { Subject } from 'rxjs';
+import { from, Subject } from 'rxjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { predicateOf } from '../../../src/core/data/series/predicate.ts';
@@ -26,7 +26,8 @@ import { vedette } from '../../../src/core/data/proto/proto.ts';
 import { createInspector } from '../../../src/streams/charts/inspector.ts';
 import { createRandom } from '../../../src/streams/random.ts';
 import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
-import { hostRows, sampleRecord } from '../../support/rows.ts';
+import { LogContents } from '../../../src/actors/cluster/shard/log-contents.ts';
+import { emptyStore, hostRows, sampleRecord } from '../../support/rows.ts';
 
 const test = suite('rows that are not stored');
 const START = Date.UTC(2026, 11, 10, 6);
@@ -49,16 +50,20 @@ function startHistory(
     stampMs: START + at,
     hosts: [],
     samples,
-    rows: [hostRows('a', SERIES, [time], VALUES)],
+    rows: (at % 1_000 === 0 ? ['a', 'rare'] : ['a']).map((host) => hostRows(host, SERIES, [time], VALUES)),
   }));
   let entriesRead = 0;
+  const applied = new Subject<never>();
+  const contents = new LogContents(from(log as never[]), applied, () => 1);
   const shard = {
-    ...{ id: 0, firstReadable: 1, appliedIndex: log.length, applied: new Subject(), restored: new Subject() },
+    ...{ id: 0, firstReadable: 1, appliedIndex: log.length, applied, restored: new Subject() },
+    contents,
+    series: emptyStore(),
     raft: { status: { leader: null, commit: log.length } },
     release() {},
     hideDeleted: (entry: unknown) => entry,
-    readEntries(from: number, _bytesMax: number, done: (error: null, entries: typeof log) => void) {
-      const entries = log.slice(from - 1, from - 1 + ENTRIES_PER_READ);
+    readEntries(first: number, bytesMax: number, done: (error: null, entries: typeof log) => void) {
+      const entries = log.slice(first - 1, first - 1 + (bytesMax === 1 ? 1 : ENTRIES_PER_READ));
       entriesRead += entries.length;
       setImmediate(() => done(null, entries));
     },
@@ -90,9 +95,9 @@ function startHistory(
         },
         () => null,
       ),
-    async query(beforeMs: Millis) {
+    async query(beforeMs: Millis, host = 'a') {
       entriesRead = 0;
-      const selection = { hosts: new Set(['a' as HostId]), startMs: 0, endMs: beforeMs - 1, wanted: predicateOf([]) };
+      const selection = { hosts: new Set([host as HostId]), startMs: 0, endMs: beforeMs - 1, wanted: predicateOf([]) };
       const rows = await history.recent(selection, () => null);
       return { times: rows.map((block) => timesOf(block)[0]), entriesRead };
     },
@@ -207,6 +212,12 @@ test('a follower waits a minute for the file that its leader is writing, and not
     return clock.monotonic() - began;
   }
   assert.equal([Math.floor((await waitedMs(0)) / 10_000), await waitedMs(10)], [6, 0]);
+});
+
+test('a query for a host that seldom reports reads only its entries', async () => {
+  const history = startHistory(TIMES);
+  await history.catchUp();
+  assert.equal(await history.query(START + 1_500, 'rare'), { times: [START, START + 1_000], entriesRead: 2 });
 });
 
 test.run();

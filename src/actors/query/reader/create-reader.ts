@@ -1,16 +1,14 @@
 // Assembles the reader (reader.ts) from its sources.
 import type { PartialResult } from '../../../core/data/compute/partial.ts';
 import { checkRequest, type ReduceRequest } from '../../../core/data/compute/request.ts';
-import { hostTestOf } from '../../../core/data/compute/screen.ts';
 import { unavailable } from '../../../core/base/errors.ts';
 import type { HostId } from '../../../core/base/ids.ts';
-import { isOwnHost, learnHosts, matchHostNames } from '../../../core/data/model/own-hosts.ts';
+import { isOwnHost, learnHosts } from '../../../core/data/model/own-hosts.ts';
 import { hostsOf } from '../../../core/data/prometheus/selector.ts';
 import { type Pace, runPaced } from '../../../streams/run-work.ts';
 import type { PublishedAggregates } from '../../storage/redis/published-aggregates.ts';
 import type { RedisReads } from '../../storage/redis/redis-reads.ts';
 import { createCachedReductions, type WatchedShard } from './cached-reductions.ts';
-import { reduceMemory } from './plan.ts';
 import { listGroups } from './list-groups.ts';
 import { listSeries, listTexts } from './list-series.ts';
 import { framesInMemory, readRows } from './read-rows.ts';
@@ -19,10 +17,10 @@ import { later } from './find-series.ts';
 import { withGoneLabels } from './gone-labels.ts';
 import { isKnown, withGone, withMissing } from './gone-targets.ts';
 import type { ReadableShard, Reader, SampleQuery, SeriesSet, TimeRange } from './reader.ts';
-import { reduceWithFiles } from './reduce-files.ts';
+import { reduceShards } from './reduce-files.ts';
 import { readWindows, reducesAfter } from './reduce-windows.ts';
 import { countGroups, onlyGroup } from './series-groups.ts';
-import { despiteEviction, evictedThrough, filesOrMemory, hostsInMemory, type Sources } from './sources.ts';
+import { despiteEviction, evictedThrough, hostsInMemory, type Sources } from './sources.ts';
 import { newestRowOf } from './stored-rows.ts';
 
 export interface ReaderPorts extends Pick<Sources, 'budget' | 'pool'>, Partial<Pick<Sources, 'files' | 'admit'>> {
@@ -78,12 +76,7 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
   ): Promise<PartialResult> {
     sources.admit(request);
     checkRunning(shards);
-    return filesOrMemory(
-      sources.files,
-      sources.files === null ? null : evictedThrough(shards, matchHostNames(request.hosts), request),
-      (files, evictedMs) => reduceWithFiles({ ...sources, files, shards, evictedMs, pace }, request),
-      () => reduceMemory(sources, shards, request, pace, hostTestOf(request)),
-    );
+    return reduceShards(sources, shards, request, pace);
   }
 
   return {

@@ -10,12 +10,15 @@ import {
   widened,
 } from '../../../core/data/compute/partial.ts';
 import { type ReduceRequest, stepOf, stepsOf } from '../../../core/data/compute/request.ts';
+import { hostTestOf } from '../../../core/data/compute/screen.ts';
+import { matchHostNames } from '../../../core/data/model/own-hosts.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import type { Work } from '../../../core/base/work.ts';
 import { type Pace, runPaced } from '../../../streams/run-work.ts';
+import { later } from './find-series.ts';
 import { reduceMemory } from './plan.ts';
 import type { ReadableShard } from './reader.ts';
-import { cutAfter, type Files, type Sources, storedHosts } from './sources.ts';
+import { cutAfter, evictedThrough, type Files, filesOrMemory, type Sources, storedHosts } from './sources.ts';
 
 export interface LongReduction extends Pick<Sources, 'budget' | 'pool'> {
   readonly files: Files;
@@ -23,6 +26,34 @@ export interface LongReduction extends Pick<Sources, 'budget' | 'pool'> {
   /** The time of the newest requested row that may have left memory. */
   readonly evictedMs: Millis;
   readonly pace: Pace;
+}
+
+/** Only the shards that lack rows of the range are read with their files. One host's rows may leave memory long before the others'. */
+export async function reduceShards(
+  sources: Sources,
+  shards: readonly ReadableShard[],
+  request: ReduceRequest,
+  pace: Pace,
+): Promise<PartialResult> {
+  const isWanted = matchHostNames(request.hosts);
+  const lacking = sources.files === null ? [] : shards.filter((shard) => evictedThrough([shard], isWanted, request) !== null);
+  const whole = shards.filter((shard) => !lacking.includes(shard));
+  const fromMemory = (some: readonly ReadableShard[]) => reduceMemory(sources, some, request, pace, hostTestOf(request));
+  if (lacking.length === 0) return fromMemory(shards);
+  const withFiles = filesOrMemory(
+    sources.files,
+    evictedThrough(lacking, isWanted, request),
+    (files, evictedMs) => reduceWithFiles({ ...sources, files, shards: lacking, evictedMs, pace }, request),
+    () => fromMemory(lacking),
+  );
+  if (whole.length === 0) return withFiles;
+  const [filed, others] = await Promise.all([withFiles, fromMemory(whole)]);
+  return {
+    groups: filed.groups.concat(others.groups),
+    groupsWithValue: filed.groupsWithValue + others.groupsWithValue,
+    missingThroughMs: later(filed.missingThroughMs, others.missingThroughMs),
+    ...widened(filed.isWidened),
+  };
 }
 
 /** The result has each group once, and all hosts of a top k. @throws VedetteError like `BrokerHistory.reduce` and `reduceMemory`. */

@@ -9,6 +9,7 @@ import { type Job, type Reduced, SERIES } from '../../../core/data/compute/job.t
 import { windowsLength } from '../../../core/data/compute/windows.ts';
 import type { SeriesDefinition } from '../../../core/data/model/frame.ts';
 import { hostMetrics } from '../../../core/data/model/host-metrics.ts';
+import { isOwnHost } from '../../../core/data/model/own-hosts.ts';
 import { identityOf, labelsOf } from '../../../core/data/prometheus/selector.ts';
 import { type Pace, runPaced } from '../../../streams/run-work.ts';
 import type { WindowMemory } from '../../cluster/shard/window/window-budget.ts';
@@ -67,7 +68,8 @@ export function* reducesAfter(
   query: SeriesQuery,
 ): Work<Millis | null> {
   const { selector, startMs, endMs } = query;
-  const evictedMs = evictedThrough(shards, selector.hosts, query);
+  // While agents send their queues, a broker's own rows leave memory within seconds. They must not send all hosts to the files.
+  const evictedMs = evictedThrough(shards, (host) => !isOwnHost(host) && selector.hosts(host), query);
   const hostsOfShards: HostsOfShards = evictedMs === null ? new Map() : yield* hostsWithRows(sources, shards, query);
   if (hostsOfShards.size === 0) return null;
   // Files do not say whether samples came as rows. For a host that also sends records, read-series.ts learns that from the later samples,

@@ -4,7 +4,7 @@ import type { PartialResult } from '../../../core/data/compute/partial.ts';
 import { unavailable, VedetteError } from '../../../core/base/errors.ts';
 import type { HostEntry } from '../../../core/data/history/host-entries.ts';
 import type { FoundSamples, FoundSeries, Selection, TooMany } from '../../../core/data/history/found-series.ts';
-import type { ShardId } from '../../../core/base/ids.ts';
+import type { HostId, ShardId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { predicateOf } from '../../../core/data/series/predicate.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
@@ -39,22 +39,44 @@ export interface HistoryQueriesPorts {
 
 const { waitMs } = limits.history;
 
+/** The selected hosts of which samples have left memory that are not stored yet. Usually there are none, and seldom more than a few. */
+function lackingHosts(history: ShardHistory, { hosts, startMs }: Unstored): Set<HostId> {
+  const fromMs = Math.max(startMs, history.unstoredFromMs());
+  const lacking = new Set<HostId>();
+  for (const store of [history.shard.window, history.shard.series])
+    store.eachFloor((host, floor) => floor >= fromMs && hosts.has(host) && lacking.add(host));
+  return lacking;
+}
+
 /** The selected host entries that are neither stored nor in memory, and perhaps others. */
 async function evictedRows(history: ShardHistory, selection: Unstored, pace: Pace): Promise<readonly HostEntry[]> {
-  const endMs = Math.min(selection.endMs, floorOfHosts(history.shard, selection.hosts));
-  return endMs < selection.startMs ? [] : history.recent({ ...selection, endMs }, pace);
+  const hosts = lackingHosts(history, selection);
+  const endMs = Math.min(selection.endMs, floorOfHosts(history.shard, hosts));
+  return endMs < selection.startMs ? [] : history.recent({ ...selection, hosts, endMs }, pace);
 }
 
 /** The selected host entries that are not stored yet, and perhaps some that are. */
 async function unstoredRows(history: ShardHistory, selection: Unstored, pace: Pace): Promise<readonly HostEntry[]> {
+  const lacking = lackingHosts(history, selection);
+  const others = new Set([...selection.hosts].filter((host) => !lacking.has(host)));
+  const found: (readonly HostEntry[])[] = [];
+  for (const hosts of [others, lacking])
+    if (hosts.size > 0) found.push(await unstoredOf(history, { ...selection, hosts }, pace));
+  return found.flat();
+}
+
+/** The log answers up to the highest floor of these hosts, and memory from there on. */
+async function unstoredOf(history: ShardHistory, selection: Unstored, pace: Pace): Promise<readonly HostEntry[]> {
   const floorMs = floorOfHosts(history.shard, selection.hosts);
-  const startMs = Math.max(selection.startMs, floorMs + 1, history.unstoredFromMs());
+  const unstoredMs = Math.max(selection.startMs, history.unstoredFromMs());
+  const startMs = Math.max(unstoredMs, floorMs + 1);
   const newer =
     startMs > selection.endMs
       ? []
       : await runPaced(rowsSinceStored(history.shard, { ...selection, startMs }, startMs - 1), pace);
   if (newer === null) return history.recent(selection, pace);
-  return [...(await evictedRows(history, selection, pace)), ...newer];
+  if (floorMs < unstoredMs) return newer;
+  return [...(await history.recent({ ...selection, endMs: Math.min(selection.endMs, floorMs) }, pace)), ...newer];
 }
 
 export function createHistoryQueries({ store, histories, ...ports }: HistoryQueriesPorts): HistoryQueries {

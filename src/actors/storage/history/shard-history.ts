@@ -23,7 +23,7 @@ import type { ShardReader } from '../../cluster/shard/shard-reader.ts';
 import type { ShardReaders } from '../../cluster/shard/shard-readers.ts';
 import type { Shard } from '../../cluster/shard/shard.ts';
 import type { HistoryStore, PartCopy, RowSource } from './history-store.ts';
-import { rowsOfPart } from './log-rows.ts';
+import { narrowed, rowsOfPart } from './log-rows.ts';
 import type { WantedPart } from './part-copy.ts';
 import type { Unstored } from './rows-in-memory.ts';
 import type { ActorPorts } from '../../../streams/actor-ports.ts';
@@ -262,7 +262,8 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
       // The notification of the latest entries may still be on its way.
       follow();
       await reached(progress, shard.appliedIndex);
-      return selectFromLog(shard, [...sections.before(selection.endMs + 1), ...unseen(reader)], selection, pace);
+      const parts = [...sections.before(selection.endMs + 1), ...unseen(reader)];
+      return selectFromLog(shard, parts.flatMap((part) => narrowed(shard, part, selection)), selection, pace);
     },
     stop() {
       stopped = true;
