@@ -2,19 +2,16 @@
 // The output of `vedette statechart`, run by xstate's own actors.
 import { strict as assert } from 'node:assert';
 import { mock } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import { type AnyStateMachine, createActor, createMachine } from 'xstate';
 import { boxesIn } from '../../../src/actors/base/inspector/chart.ts';
 import { describeChart } from '../../../src/actors/base/inspector/describe-chart.ts';
-import { packageRoot } from '../../../src/actors/base/stores/package-root.ts';
 import { statechartCommand } from '../../../src/cli/ask/statechart.ts';
 import { parseFlags } from '../../../src/cli/common/flags.ts';
 import { vedette } from '../../../src/core/data/proto/proto.ts';
 import { ALL_CHARTS } from '../../../src/actors/base/inspector/all-charts.ts';
 import { createInspector, type Inspector } from '../../../src/streams/charts/inspector.ts';
 import { statePaths, type Transition } from '../../../src/streams/charts/transition.ts';
-import { findCharts } from '../../mutation/charts.ts';
 import { allReady, startAgent, startSubscriber } from '../../support/scenes.ts';
 import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
 
@@ -30,12 +27,11 @@ async function statechart(...words: string[]): Promise<string> {
 
 const exported = async (kind: string) => JSON.parse(await statechart(kind, '--format', 'xstate'));
 
-test('the list has every chart of src/machines, with its name first', async () => {
+test('the list has every chart, with its name first', async () => {
   const lines = (await statechart()).trimEnd().split('\n');
-  const all = await findCharts(fileURLToPath(packageRoot));
   assert.deepEqual(
     lines.map((line) => line.split(' ')[0]),
-    all.map(({ config }) => (config as { id: string }).id).sort(),
+    ALL_CHARTS.map(({ id }) => id).sort(),
   );
   await assert.rejects(statechart('rafft'), /unknown kind "rafft"; did you mean raft\?/);
   await assert.rejects(statechart('raft', '--format', 'dot'), /there are xstate, stately, mermaid/);

@@ -216,7 +216,7 @@ test('queries for old rows wait for their turn, and are refused if too many are 
   assert.is(await settled(cluster, ask()), START - 20 * HOUR);
 });
 
-test('the rates of hosts add up across files and memory, even if one of them ends early', async () => {
+test('a host that ends early adds to the rate of its group only while it reports, across files and memory', async () => {
   const cluster = createWorld({
     brokers: 1,
     shards: 1,
@@ -247,8 +247,8 @@ test('the rates of hosts add up across files and memory, even if one of them end
     cluster,
     cluster.broker(broker).service.aggregate(AggregateRequest.create(query), CALL),
   );
-  // The simulated history store leaves out the growth between its last sample and the next one.
-  assert.ok(Math.abs((series?.[0]?.values?.[0] ?? 0) - 2) < 0.01, `${series?.[0]?.values?.[0]}`);
+  // They grow by 3,000 and 60,000 in 60,000 s.
+  assert.ok(Math.abs((series?.[0]?.values?.[0] ?? 0) - 1.05) < 0.01, `${series?.[0]?.values?.[0]}`);
 });
 
 test('files with many series grow, and all replicas end them alike', async () => {

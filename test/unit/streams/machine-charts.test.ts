@@ -19,6 +19,7 @@ import { createInspector } from '../../../src/streams/charts/inspector.ts';
 import { runMachine } from '../../../src/streams/charts/run-machine.ts';
 import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 import { arrowsTaken } from '../../../web/src/pages/inspector/arrows-taken.ts';
+import { ALL_CHARTS } from '../../../src/actors/base/inspector/all-charts.ts';
 import { findCharts } from '../../mutation/charts.ts';
 
 const test = suite('machine charts');
@@ -129,6 +130,11 @@ test('docs/machines has a current picture of every chart', async () => {
     const found = existsSync(path) ? readFileSync(path, 'utf8') : '';
     assert.ok(found === text, `docs/machines/${name} is out of date: UPDATE=1 npm test -- machine-charts`);
   }
+});
+
+test('`vedette statechart` has every chart of src/machines', async () => {
+  const found = (await findCharts(root)).map(({ config }) => (config as { id: string }).id);
+  assert.equal(ALL_CHARTS.map(({ id }) => id).sort(), found.sort());
 });
 
 test.run();

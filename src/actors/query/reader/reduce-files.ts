@@ -36,9 +36,11 @@ export async function reduceShards(
   pace: Pace,
 ): Promise<PartialResult> {
   const isWanted = matchHostNames(request.hosts);
-  const lacking = sources.files === null ? [] : shards.filter((shard) => evictedThrough([shard], isWanted, request) !== null);
+  const lacking =
+    sources.files === null ? [] : shards.filter((shard) => evictedThrough([shard], isWanted, request) !== null);
   const whole = shards.filter((shard) => !lacking.includes(shard));
-  const fromMemory = (some: readonly ReadableShard[]) => reduceMemory(sources, some, request, pace, hostTestOf(request));
+  const fromMemory = (some: readonly ReadableShard[]) =>
+    reduceMemory(sources, some, request, pace, hostTestOf(request));
   if (lacking.length === 0) return fromMemory(shards);
   const withFiles = filesOrMemory(
     sources.files,

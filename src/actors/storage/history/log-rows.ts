@@ -15,7 +15,11 @@ type Log = Pick<Shard, 'readEntries' | 'firstReadable' | 'appliedIndex' | 'hideD
  * The entries of a part that a query needs, if they are few. One host's rows often leave memory early, as those of a broker itself do
  * while agents send their queues. The table of contents has only the times of rows, so a host with records or imports needs the whole part.
  */
-export function narrowed({ contents, series }: Pick<Shard, 'contents' | 'series'>, part: Part, selection: Unstored): Part[] {
+export function narrowed(
+  { contents, series }: Pick<Shard, 'contents' | 'series'>,
+  part: Part,
+  selection: Unstored,
+): Part[] {
   const { hosts, startMs, endMs } = selection;
   const range = { after: part.first - 1, through: part.last };
   const indexesMax = NEEDED_SHARE_MAX * (part.last - range.after);

@@ -263,7 +263,12 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
       follow();
       await reached(progress, shard.appliedIndex);
       const parts = [...sections.before(selection.endMs + 1), ...unseen(reader)];
-      return selectFromLog(shard, parts.flatMap((part) => narrowed(shard, part, selection)), selection, pace);
+      return selectFromLog(
+        shard,
+        parts.flatMap((part) => narrowed(shard, part, selection)),
+        selection,
+        pace,
+      );
     },
     stop() {
       stopped = true;
