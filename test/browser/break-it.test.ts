@@ -163,9 +163,16 @@ test('without brokers, no page calls one up, and this page’s subscription is u
   await part(page, 'subscribers').click();
   const card = (state: string) => page.locator('.machine-card header', { hasText: new RegExp(`this page${state}`) });
   await card('live').waitFor();
+  await page.route('**/api/v1/cluster/status', async (route) => {
+    const response = await route.fetch();
+    await route.fulfill({ response, json: { ...(await response.json()), overloaded: ['broker-3'] } });
+  });
+  await page.locator('.notice', { hasText: 'The brokers are overloaded' }).waitFor();
+  await page.unrouteAll({ behavior: 'wait' });
   for (const name of ['Stop Redis', 'Crash broker-1', 'Crash broker-2', 'Crash broker-3'])
     await page.getByRole('button', { name }).click();
   await card('unfed').waitFor();
+  await page.locator('.notice', { hasText: 'No broker answers' }).waitFor();
   await table?.locator('.part', { hasText: 'their states are unknown' }).waitFor();
   assert.is(await table?.locator('.cluster .pill[data-tone="ok"], .cluster [data-look="leads"]').count(), 0);
   await table?.close();

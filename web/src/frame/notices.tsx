@@ -29,7 +29,7 @@ export function Notices() {
           {lastArrival() === 0 ? '' : ` Last row ${duration(browserNow() - lastArrival())} ago.`}
         </p>
       </Match>
-      <Match when={isOverloaded() && (clusterHealth().state !== 'none' || hasMajority())}>
+      <Match when={isOverloaded()}>
         <p class="notice" role="status">
           The brokers are overloaded ({clusterHealth().overloaded.join(', ')}). They wait for the processors, which
           other programs may be using. Rows and alerts may be late, but the hosts keep their rows.

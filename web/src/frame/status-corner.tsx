@@ -43,7 +43,7 @@ function status(): Status {
   if (linkState() === 'connecting') return { state: 'unknown', text: 'connecting' };
   if (linkState() === 'lost') return { state: 'lost', text: 'connection lost, trying again' };
   const { state, brokers, brokersUp } = clusterHealth();
-  if (isOverloaded() && (state !== 'none' || hasMajority())) return { state: 'suspect', text: 'rows may be late' };
+  if (isOverloaded()) return { state: 'suspect', text: 'rows may be late' };
   if (state === 'silent') return { state: 'lost', text: 'no broker answers' };
   if (state === 'none' && hasMajority()) return { state: 'lost', text: 'no leader yet' };
   if (state === 'none') return { state: 'lost', text: `no quorum · ${brokersUp} of ${brokers} brokers` };

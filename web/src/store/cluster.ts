@@ -57,9 +57,13 @@ export { isSlow, retention };
 /** True if the states and values of hosts are outdated. */
 export const isClusterUnavailable = () => clusterHealth().state === 'none' || clusterHealth().state === 'silent';
 
-export const isOverloaded = () => clusterHealth().overloaded.length > 0;
+export const hasMajority = ({ brokersUp, brokers } = clusterHealth()) => 2 * brokersUp > brokers;
 
-export const hasMajority = () => 2 * clusterHealth().brokersUp > clusterHealth().brokers;
+/** The report of an overload may be old, so it does not count once the brokers are silent or have lost their majority. */
+export function isOverloaded(health: ClusterHealth = clusterHealth()): boolean {
+  const { overloaded, state } = health;
+  return overloaded.length > 0 && state !== 'silent' && (state !== 'none' || hasMajority(health));
+}
 
 function healthOf({ leader, brokers, shards, overloaded = [], storage }: Json<'ClusterStatus'>): ClusterHealth {
   const shardsLed = shards.filter((shard) => shard.leader !== null).length;
@@ -79,7 +83,7 @@ function healthOf({ leader, brokers, shards, overloaded = [], storage }: Json<'C
 }
 
 /** Overloaded brokers often fail to answer. */
-const lastOverloaded = () => (Date.now() - answeredAt < OVERLOAD_KEPT_MS ? last.overloaded : []);
+const lastOverloaded = () => (Date.now() - answeredAt < OVERLOAD_KEPT_MS && isOverloaded(last) ? last.overloaded : []);
 
 async function ask(signal: AbortSignal): Promise<ClusterHealth> {
   try {
