@@ -16,7 +16,7 @@ export interface Status {
   /** `idle`: nothing is subscribed. An interruption counts as `lost` only after a second. */
   readonly state: 'idle' | 'connecting' | 'live' | 'lost';
   readonly transport: TransportKind;
-  /** The reason why the last attempt to connect has failed; null while connected, or if it is not known. */
+  /** While `live`, the reason why no broker feeds the dashboard. Otherwise why the last attempt to connect has failed, if that is known. */
   readonly problem: ApiError | null;
   /** The reason why a better transport is not in use; '' if there is none, or it was not tried yet. */
   readonly fallbackReason: string;
@@ -35,7 +35,7 @@ export interface LinkPorts {
   /** An attempt to connect has failed. The link keeps trying until it is closed. */
   failed(reason: ApiError): void;
   /** @param offsetMs how far the dashboard's clock is ahead. */
-  clockMeasured(offsetMs: number): void;
+  pong(message: Message, offsetMs: number): void;
 }
 
 export interface Link {
@@ -127,7 +127,7 @@ export function openLink(ports: LinkPorts): Link {
       message(message) {
         if (!isHeard()) return ready(connection);
         if (message.op !== 'pong') return ports.message(message);
-        if (pingSentAt !== null) ports.clockMeasured(Number(message['atMs']) - (pingSentAt + Date.now()) / 2);
+        if (pingSentAt !== null) ports.pong(message, Number(message['atMs']) - (pingSentAt + Date.now()) / 2);
         pingSentAt = null;
       },
       data: (bytes, isDatagram) => isHeard() && ports.data(bytes, isDatagram),

@@ -11,7 +11,12 @@ import type { Gap, Update } from './rows.ts';
 import { withWarnings } from './silent-names.ts';
 import type { Message } from './transport.ts';
 
-export interface SubscribeOptions {
+interface Watched {
+  /** Called again and again while the brokers cannot answer, or feed no subscription. The subscription continues. */
+  readonly onProblem?: (problem: ApiError) => void;
+}
+
+export interface SubscribeOptions extends Watched {
   /** Names or globs. By default, all. */
   readonly hosts?: readonly string[];
   /** Names, globs, or `name{label=value}`. By default, all. */
@@ -40,7 +45,7 @@ export interface SubscribeOptions {
 }
 
 /** A query that is repeated. */
-export interface Repeated extends Selection {
+export interface Repeated extends Selection, Watched {
   /** The length of the range, which ends now. By default, five minutes. */
   readonly windowMs?: number;
   /** By default, a second. */
@@ -50,11 +55,9 @@ export interface Repeated extends Selection {
 export type TopKWatch = Repeated & Ranking;
 export type AggregateWatch = Repeated & Grouping & { readonly stepMs?: number };
 
-interface Watch {
+interface Watch extends Watched {
   /** By default, a second. */
   readonly everyMs?: number;
-  /** Called when the brokers could not answer. The subscription continues. */
-  readonly onProblem?: (problem: ApiError) => void;
 }
 
 export interface PromqlWatch extends Watch {
@@ -166,6 +169,12 @@ function errorOf(error: unknown): ApiError {
   return new ApiError(code, message, field, reason);
 }
 
+function reportFeed(status: BehaviorSubject<Status>, subscriptions: Iterable<Subscription>, pong: Message): void {
+  const problem = pong['problem'] === undefined ? null : errorOf(pong['problem']);
+  change(status, { problem });
+  if (problem !== null) for (const { request } of subscriptions) request.onProblem?.(problem);
+}
+
 const streamsOf = (
   observe: Observe,
   queries: Queries,
@@ -219,8 +228,9 @@ export function createSubscriptions(queries: Queries, ports: Pick<LinkPorts, 'tr
         const isFinal = isRefusal(reason) || (!hasConnected && !isTransient(reason));
         if (isFinal && !isKeptOpen) for (const { subscriber } of [...subscriptions.values()]) subscriber.error(reason);
       },
-      clockMeasured(offsetMs) {
+      pong(message, offsetMs) {
         clockOffset = offsetMs;
+        reportFeed(status, [...subscriptions.values()], message);
       },
     });
     status.next({ ...IDLE, state: 'connecting' });
@@ -254,9 +264,8 @@ export function createSubscriptions(queries: Queries, ports: Pick<LinkPorts, 'tr
   function receive({ op, id = '', ...fields }: Message): void {
     const subscription = subscriptions.get(id);
     if (subscription === undefined) return;
-    const { request } = subscription;
-    if (op === request.kind) emitResult(subscription, fields);
-    else if (op === 'problem') request.onProblem?.(errorOf(fields['error']));
+    if (op === subscription.request.kind) emitResult(subscription, fields);
+    else if (op === 'problem') subscription.request.onProblem?.(errorOf(fields['error']));
     else if (op === 'data') deliver(subscription, decodeJson(fields as unknown as JsonData));
     else if (op === 'gap') reportGap(subscription, fields as unknown as Gap);
     else if (op === 'error') refuse(subscription, errorOf(fields['error']));

@@ -1,5 +1,5 @@
 // The two ends of a one-way stream with backpressure.
-import type { BehaviorSubject, Observable } from 'rxjs';
+import type { Observable } from 'rxjs';
 import type { VedetteError } from '../core/base/errors.ts';
 
 /** The producer's end. */
@@ -25,8 +25,8 @@ export const mapSink = <T>(sink: Sink<T>, change: (message: T) => T): Sink<T> =>
 export interface Source<T> {
   /** A hot stream for one subscriber. Errors with a VedetteError; completes when the producer has closed. */
   readonly inbox: Observable<T>;
-  /** Set if the source may stay open while nothing can reach its producer. It is false for that time. */
-  readonly isFed?: BehaviorSubject<boolean> | undefined;
+  /** Set if the source may stay open while nothing can reach its producer. It emits at once, and false for that time. */
+  readonly isFed?: Observable<boolean> | undefined;
   pause(): void;
   resume(): void;
   close(): void;

@@ -96,7 +96,7 @@ export function createDashboard(ports: DashboardPorts): Dashboard {
     routes: [
       ...hostRoutes(pool),
       steps.route,
-      ...pullRoutes({ pool: steps.pool, queries, clock }),
+      ...pullRoutes({ pool: steps.pool, problem: pool.problem, queries, clock }),
       ...queryRoutes(pool, clock),
       ...clusterRoutes(pool, clock, ports.fetchJson),
       mapRoute({ pool, lanes, fetchJson: ports.fetchJson, clock, viewers }),

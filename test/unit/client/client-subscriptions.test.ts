@@ -50,6 +50,21 @@ test('a list of alerts is repeated only on request', () => {
   assert.equal(all, [10, 10, 20]);
 });
 
+test('the status and each subscription tell when no broker feeds the dashboard', () => {
+  mock.timers.enable({ apis: ['setTimeout'] });
+  const { client, dashboard } = connect();
+  const seen: string[] = [];
+  client.status.subscribe(({ state, problem }) => seen.push(`${state}: ${problem?.message ?? 'fine'}`));
+  client.subscribe({ onProblem: ({ code }) => seen.push(`rows ${code}`) }).subscribe();
+  client.watchPromql('up', { onProblem: ({ code }) => seen.push(`query ${code}`) }).subscribe();
+  dashboard.message({ op: 'pong', atMs: 0, problem: { code: 'UNAVAILABLE', message: 'no broker answers' } });
+  mock.timers.tick(15_000);
+  dashboard.message({ op: 'pong', atMs: 0 });
+  assert.equal(seen, ['live: fine', 'live: no broker answers', 'rows UNAVAILABLE', 'query UNAVAILABLE', 'live: fine']);
+  client.close();
+  mock.timers.reset();
+});
+
 test('a query that has worked outlasts the refusals of a restarted dashboard, but a new one does not', () => {
   mock.timers.enable({ apis: ['setTimeout'] });
   const { client, dashboard, sent } = connect();

@@ -166,6 +166,45 @@ test('a subscription is not live while its broker reaches no majority, although 
   assert.is(await stateAfterPings(), 'live');
 });
 
+test('after a broker is lost, a subscription is not live for a moment at another one that reaches no majority', async () => {
+  const { clock, browser, last, inspector, states } = dashboard();
+  const visited = () => inspector.machine('dashboard/subscription/1')?.transitions.map(({ to }) => to);
+  async function loseBroker(cursor: string): Promise<void> {
+    last().inbox.error(unavailable('gone'));
+    while (last().closed) clock.advance(10);
+    last().inbox.next(rows(cursor));
+    await settled();
+  }
+  await settled();
+  browser().say({ op: 'subscribe', id: 's' });
+  clock.advance(0);
+  last().inbox.next(rows('1'));
+  await loseBroker('2');
+  assert.equal(visited(), ['live', 'unfed', 'live']);
+  for (const broker of BROKERS) states.set(broker, 'cut off');
+  await loseBroker('3');
+  await loseBroker('4');
+  assert.equal(visited(), ['live', 'unfed', 'live', 'unfed']);
+});
+
+test('a pong has a problem while no broker that answers reaches a majority', async () => {
+  const { clock, browser, states } = dashboard();
+  const { say, messages } = browser();
+  async function pongAfterPings(): Promise<string> {
+    await settled();
+    clock.advance(limits.dashboard.membersIntervalMs);
+    await settled();
+    say({ op: 'ping' });
+    return JSON.stringify(messages.at(-1));
+  }
+  states.set('b1', 'cut off');
+  assert.not.match(await pongAfterPings(), 'problem');
+  for (const broker of BROKERS) states.set(broker, 'cut off');
+  assert.match(await pongAfterPings(), '"problem":{"code":"UNAVAILABLE","message":"no broker reaches a majority');
+  states.clear();
+  assert.not.match(await pongAfterPings(), 'problem');
+});
+
 test('a stream never continues at the broker that has just failed, even if other requests take turns in the meantime', async () => {
   const { browser, clock, last, route } = dashboard({ listHosts: noHosts });
   browser().say({ op: 'subscribe', id: 's' });

@@ -3,7 +3,7 @@
 //
 // This is nginx's smooth weighted round robin: in each turn every broker's credit grows by its weight, and the broker with the most credit is
 // chosen and pays the sum of all weights.
-import { BehaviorSubject } from 'rxjs';
+import { BehaviorSubject, distinctUntilChanged, EMPTY, type Observable, skip, startWith } from 'rxjs';
 import type { Millis } from '../../../core/base/ids.ts';
 
 export interface BrokerBalancer {
@@ -12,8 +12,12 @@ export interface BrokerBalancer {
   setAddresses(addresses: readonly string[]): void;
   answered(address: string, latencyMs: Millis, hasMajority?: boolean): void;
   failed(address: string): void;
-  /** Follows whether the broker has reached a majority at its last answer. */
-  majorityOf(address: string): BehaviorSubject<boolean> | undefined;
+  /** The stream of a broker has broken. The others may have needed it for their majority, so their last answers are outdated. */
+  streamBroke(address: string): void;
+  isOutdated(address: string): boolean;
+  /** Follows whether the broker has reached a majority at its last answer. It begins with false if that answer is outdated. */
+  majorityOf(address: string): Observable<boolean>;
+  lacksMajority(address: string): boolean;
   /** True if another broker answers, and has reached a majority at its last answer. */
   hasMajorityBesides(address: string): boolean;
   /** True if only others reach a majority. */
@@ -27,7 +31,9 @@ interface Broker {
   credit: number;
   /** The sequence number of its last failure, which orders the failed brokers; 0 if it works. */
   failureNumber: number;
+  /** Emits at each answer. */
   readonly hasMajority: BehaviorSubject<boolean>;
+  isOutdated: boolean;
 }
 
 /** Differences in latency below this are noise. */
@@ -48,15 +54,32 @@ export function createBrokerBalancer(addresses: readonly string[], first: number
   const find = (address: string) => brokers.find((broker) => broker.address === address);
   const hasMajorityBesides = (address: string): boolean =>
     brokers.some((other) => other.address !== address && other.hasMajority.value && other.failureNumber === 0);
-  const isCutOff = (address: string): boolean =>
-    find(address)?.hasMajority.value === false && hasMajorityBesides(address);
+  const lacksMajority = (address: string): boolean => find(address)?.hasMajority.value === false;
+  const isCutOff = (address: string): boolean => lacksMajority(address) && hasMajorityBesides(address);
   const byPreference = (a: Broker, b: Broker): number =>
     a.failureNumber - b.failureNumber ||
     Number(isCutOff(a.address)) - Number(isCutOff(b.address)) ||
     b.credit - a.credit;
 
+  function failed(address: string): void {
+    const broker = find(address);
+    if (broker !== undefined) broker.failureNumber = ++failures;
+  }
+
   return {
-    majorityOf: (address) => find(address)?.hasMajority,
+    failed,
+    streamBroke(address) {
+      failed(address);
+      for (const broker of brokers) broker.isOutdated = true;
+    },
+    isOutdated: (address) => find(address)?.isOutdated === true,
+    majorityOf(address) {
+      const broker = find(address);
+      if (broker === undefined) return EMPTY;
+      const { hasMajority, isOutdated } = broker;
+      return (isOutdated ? hasMajority.pipe(skip(1), startWith(false)) : hasMajority).pipe(distinctUntilChanged());
+    },
+    lacksMajority,
     hasMajorityBesides,
     isCutOff,
     next() {
@@ -77,11 +100,8 @@ export function createBrokerBalancer(addresses: readonly string[], first: number
       // Drop the credit that it gathered while it was down or cut off.
       if (broker.failureNumber > 0 || !broker.hasMajority.value) broker.credit = 0;
       broker.failureNumber = 0;
-      if (broker.hasMajority.value !== hasMajority) broker.hasMajority.next(hasMajority);
-    },
-    failed(address) {
-      const broker = find(address);
-      if (broker !== undefined) broker.failureNumber = ++failures;
+      broker.isOutdated = false;
+      broker.hasMajority.next(hasMajority);
     },
   };
 }
@@ -92,4 +112,5 @@ const newBroker = (address: string): Broker => ({
   credit: 0,
   failureNumber: 0,
   hasMajority: new BehaviorSubject(true),
+  isOutdated: false,
 });

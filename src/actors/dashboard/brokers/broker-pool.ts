@@ -3,7 +3,7 @@
 //
 //   call ──▶ a broker ──slow, or an error that only it may have──▶ the next broker … ──all failed quickly──▶ wait, then try all once more
 import { filter, type Observable, Subject, takeUntil, tap } from 'rxjs';
-import { describeError, type ErrorCode, hasCode, VedetteError } from '../../../core/base/errors.ts';
+import { describeError, type ErrorCode, hasCode, unavailable, VedetteError } from '../../../core/base/errors.ts';
 import { createHistogram, type Histogram } from '../../../core/data/model/histogram.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
@@ -31,6 +31,8 @@ type Ask<T> = (client: MonitorClient, deadlineMs: Millis, signal: AbortSignal) =
 export interface BrokerPool {
   readonly brokers: readonly KnownBroker[];
   readonly majorities: Pick<BrokerBalancer, 'hasMajorityBesides' | 'isCutOff'>;
+  /** Says why no rows can arrive; null if a broker that reaches a majority has answered in the last round. */
+  readonly problem: () => VedetteError | null;
   /** The durations of calls, including retries. */
   readonly durations: Histogram;
   /** Counts the answers to calls and the messages of streams. */
@@ -86,16 +88,18 @@ function openStream(
   request: vedette.v1.ISubscribeRequest,
   balancer: BrokerBalancer,
   cutOffs: Observable<string>,
+  ping: (address: string) => Promise<unknown>,
   { clients, clock }: Pick<BrokerPoolPorts, 'clients' | 'clock'>,
 ): Source<vedette.v1.SubscribeResponse> {
   const [address = ''] = balancer.next();
+  if (balancer.isOutdated(address)) void ping(address);
   const source = clients(address).subscribe(request);
   const began = clock.monotonic();
   let hasAnswered = false;
   const inbox = source.inbox.pipe(
     tap({
       next: () => (hasAnswered = true),
-      error: (error: unknown) => isRetryable(error) && balancer.failed(address),
+      error: (error: unknown) => isRetryable(error) && balancer.streamBroke(address),
     }),
     takeUntil(cutOffs.pipe(filter((one) => one === address))),
   );
@@ -111,6 +115,29 @@ function openStream(
   };
 }
 
+async function callWithRetry<T>(
+  askBrokers: () => Promise<T>,
+  isStopped: () => boolean,
+  { clock, random }: Pick<BrokerPoolPorts, 'clock' | 'random'>,
+): Promise<T> {
+  const began = clock.monotonic();
+  try {
+    return await askBrokers();
+  } catch (error) {
+    // Usually this happens during an election, which ends in a moment.
+    const delay = backoffDelay(1, callRetry, random);
+    const isInTime = clock.monotonic() + delay - began < callDeadlineMs;
+    if (!(hasCode(error, 'UNAVAILABLE') && isInTime) || isStopped()) throw error;
+    await sleep(clock, delay);
+    return askBrokers();
+  }
+}
+
+function problemOf(answering: readonly string[], { lacksMajority }: BrokerBalancer): VedetteError | null {
+  if (answering.length === 0) return unavailable('no broker answers, so no new rows arrive');
+  return answering.every(lacksMajority) ? unavailable('no broker reaches a majority, so no new rows arrive') : null;
+}
+
 export function createBrokerPool({ seeds, clients, clock, random, reportOutage }: BrokerPoolPorts): BrokerPool {
   const balancer = createBrokerBalancer(seeds, random.integer(0, seeds.length - 1));
   const cutOffs = new Subject<string>();
@@ -123,27 +150,16 @@ export function createBrokerPool({ seeds, clients, clock, random, reportOutage }
   /** The version of the layout that `knownBrokers` came with. */
   let version = -1;
   let isCutOff = false;
+  let problem: VedetteError | null = null;
   let stopped = false;
   let received = 0;
 
   async function call<T>(ask: Ask<T>, timeoutFactor = 1, options: PoolCallOptions = {}): Promise<T> {
     const began = clock.monotonic();
-    return callWithRetry(() => askAll(ask, timeoutFactor, options), began).finally(() =>
+    const askBrokers = () => askAll(ask, timeoutFactor, options);
+    return callWithRetry(askBrokers, () => stopped, { clock, random }).finally(() =>
       durations.observe((clock.monotonic() - began) / 1000),
     );
-  }
-
-  async function callWithRetry<T>(askBrokers: () => Promise<T>, began: Millis): Promise<T> {
-    try {
-      return await askBrokers();
-    } catch (error) {
-      // Usually this happens during an election, which ends in a moment.
-      const delay = backoffDelay(1, callRetry, random);
-      const isInTime = clock.monotonic() + delay - began < callDeadlineMs;
-      if (!(hasCode(error, 'UNAVAILABLE') && isInTime) || stopped) throw error;
-      await sleep(clock, delay);
-      return askBrokers();
-    }
   }
 
   function askAll<T>(ask: Ask<T>, timeoutFactor: number, { signal, hedges = true }: PoolCallOptions): Promise<T> {
@@ -212,7 +228,9 @@ export function createBrokerPool({ seeds, clients, clock, random, reportOutage }
     for (const address of slackOf.keys()) if (!members.includes(address)) slackOf.delete(address);
     const failures = await Promise.all(members.map(ping));
     for (const address of members.filter(balancer.isCutOff)) cutOffs.next(address);
-    const isReachable = failures.includes(null);
+    const answering = members.filter((_, at) => failures[at] === null);
+    problem = problemOf(answering, balancer);
+    const isReachable = answering.length > 0;
     if (isReachable === isCutOff && !stopped) {
       isCutOff = !isReachable;
       reportOutage?.(isReachable ? null : failures.join(', '));
@@ -220,7 +238,7 @@ export function createBrokerPool({ seeds, clients, clock, random, reportOutage }
     // No member answers: the whole cluster may have moved.
     if (!isReachable && !stopped) await Promise.all(seeds.filter((seed) => !members.includes(seed)).map(ping));
     const isSettled =
-      isReachable && knownBrokers.length > 0 && knownBrokers.every(({ httpAddress }) => httpAddress !== '');
+      problem === null && knownBrokers.length > 0 && knownBrokers.every(({ httpAddress }) => httpAddress !== '');
     return isSettled ? membersIntervalMs : foundingIntervalMs;
   }
 
@@ -229,11 +247,12 @@ export function createBrokerPool({ seeds, clients, clock, random, reportOutage }
     get brokers() {
       return knownBrokers;
     },
+    problem: () => problem,
     durations,
     received: () => received,
     call,
     subscribe(request) {
-      const stream = openStream(request, balancer, cutOffs, { clients, clock });
+      const stream = openStream(request, balancer, cutOffs, ping, { clients, clock });
       return { ...stream, inbox: stream.inbox.pipe(tap(() => received++)) };
     },
     majorities: balancer,

@@ -151,3 +151,10 @@ function isLive(value: unknown): boolean {
 /** The `error` message for an error. */
 export const errorMessage = (id: string | undefined, error: VedetteError): string =>
   JSON.stringify({ op: 'error', ...(id === undefined ? {} : { id }), error: errorJson(error) });
+
+/** @param problem tells clients why their subscriptions are silent although the connection works. */
+export const pongOf = (atMs: number, problem: VedetteError | null) => ({
+  op: 'pong',
+  atMs,
+  ...(problem && { problem: errorJson(problem) }),
+});

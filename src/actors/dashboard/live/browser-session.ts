@@ -13,6 +13,7 @@ import {
   type LiveMessage,
   parseBrowserMessage,
   POLICY_VIOLATION,
+  pongOf,
   type SubscribeMessage,
 } from './browser-messages.ts';
 import { type LiveQueries, openLiveSubscription } from './live-queries.ts';
@@ -108,7 +109,7 @@ export function serveBrowser(ports: BrowserPorts): BrowserSession {
         subscriptions.delete(message.id);
         return;
       case 'ping':
-        connection.send(JSON.stringify({ op: 'pong', atMs: ports.clock.now() }));
+        connection.send(JSON.stringify(pongOf(ports.clock.now(), ports.pool.problem())));
     }
   }
 

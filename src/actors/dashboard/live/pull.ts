@@ -14,7 +14,7 @@ import { whenAborted } from '../../../streams/run-work.ts';
 import type { Route } from '../../base/api/http-route.ts';
 import { relayRoute } from '../../base/api/route.ts';
 import type { BrokerPool } from '../brokers/broker-pool.ts';
-import { type LiveMessage, parseBrowserMessage, type SubscribeMessage } from './browser-messages.ts';
+import { type LiveMessage, parseBrowserMessage, pongOf, type SubscribeMessage } from './browser-messages.ts';
 import { type LiveQueries, messageOf } from './live-queries.ts';
 import { createPushWriter } from './push.ts';
 import { isWrongRequest } from './reconnecting-stream.ts';
@@ -23,6 +23,7 @@ import type { Subscriber } from './turns.ts';
 
 export interface PullPorts {
   readonly pool: Pick<BrokerPool, 'subscribe'>;
+  readonly problem: BrokerPool['problem'];
   readonly queries: LiveQueries;
   readonly clock: Clock;
 }
@@ -115,7 +116,7 @@ export function pullRoutes(ports: PullPorts): Route[] {
   return [
     relayRoute('POST /api/v1/pull', ({ body, signal, caller, connection }): Pulled | Promise<Pulled> => {
       const message = parseBrowserMessage(JSON.stringify(body ?? null));
-      if (message.op === 'ping') return { messages: [{ op: 'pong', atMs: clock.now() }], more: false };
+      if (message.op === 'ping') return { messages: [pongOf(clock.now(), ports.problem())], more: false };
       if (message.op !== 'subscribe')
         throw invalidArgument('op', `op is "${message.op}", but a pull takes only subscribe and ping`);
       if (message.kind === 'rows') return pullRows(message, signal);

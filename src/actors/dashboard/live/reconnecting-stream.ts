@@ -1,6 +1,6 @@
 // A stream that continues when its source breaks or ends, or the first message does not come in time: it opens another source, at the last
 // position. The chart (machines/viewer-subscription.ts) decides when.
-import { BehaviorSubject, skip, type Subscription } from 'rxjs';
+import { BehaviorSubject, type Subscription } from 'rxjs';
 import { hasCode, VedetteError } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
 import {
@@ -27,7 +27,7 @@ export interface ReconnectingStreamPorts<T> extends ActorPorts {
 }
 
 export interface ReconnectingStream {
-  /** Follows the chart: true while it is in the state `live`. */
+  /** Follows the chart: true while it is in the state `live`, and its source is fed. */
   readonly isLive: BehaviorSubject<boolean>;
   /** Stops reading until `resume` is called. */
   pause(): void;
@@ -45,6 +45,7 @@ export function openReconnectingStream<T>(ports: ReconnectingStreamPorts<T>): Re
   const { clock, random } = ports;
   let upstream: { source: Source<T>; subscription: Subscription } | null = null;
   let retry: Timer | null = null;
+  let isFed = true;
   const isLive = new BehaviorSubject(false);
 
   const machine = runMachine<typeof viewerSubscriptionMachine, ViewerEffect>(viewerSubscriptionMachine, {
@@ -55,10 +56,9 @@ export function openReconnectingStream<T>(ports: ReconnectingStreamPorts<T>): Re
     inspector: ports.inspector,
     onEffect: carryOut,
     onStep({ value }) {
-      if (isLive.value === (value === 'live')) return;
-      isLive.next(value === 'live');
       // The other states ignore the loss of the feed.
-      if (isLive.value && upstream?.source.isFed?.value === false) sendEvent('feed.lost');
+      if (value === 'live' && !isFed) sendEvent('feed.lost');
+      else if (isLive.value !== (value === 'live')) isLive.next(value === 'live');
     },
   });
   const sendEvent = (type: ViewerEvent['type']) => machine.send({ type, at: clock.monotonic() });
@@ -99,7 +99,13 @@ export function openReconnectingStream<T>(ports: ReconnectingStreamPorts<T>): Re
       error: (error: unknown) => isCurrent() && lost(error),
       complete: () => isCurrent() && sendEvent('upstream.lost'),
     });
-    subscription.add(source.isFed?.pipe(skip(1)).subscribe((isFed) => sendEvent(isFed ? 'feed.back' : 'feed.lost')));
+    isFed = true;
+    subscription.add(
+      source.isFed?.subscribe((value) => {
+        isFed = value;
+        if (hasAnswered) sendEvent(isFed ? 'feed.back' : 'feed.lost');
+      }),
+    );
     upstream = { source, subscription };
   }
 
