@@ -293,7 +293,19 @@ test('a shard had no leader while there was an election and nobody led', () => {
   const born = elected.map((change) => ({ ...change, term: 1 }));
   assert.equal(leaderless([born], 60_000), [], 'a new group has not lost a leader');
   const asked = changes([9_000, 'candidate'], [9_010, 'leader']).map((change) => ({ ...change, event: 'timeoutNow' }));
-  assert.equal(leaderless([asked], 60_000), [[9_000, 9_010, true]], 'the leader has handed over');
+  assert.equal(leaderless([asked], 60_000), [[9_000, 9_010, 'handover']], 'the leader has handed over');
+});
+
+test('a shard had no working leader while its leader or most of its members were silent', () => {
+  const change = (at: number, from: string, to: string) => ({ at, from, to });
+  const led = change(1_000, 'follower', 'leader');
+  const elected = [change(44_000, 'follower', 'preCandidate'), change(46_000, 'preCandidate', 'leader')];
+  const outage = [[6_000, 40_000]] as const;
+  assert.equal(leaderless([elected, [], []], 60_000, [outage, outage, outage]), [[6_000, 46_000]], 'all have crashed');
+  assert.equal(leaderless([[], [], []], 40_000, [outage, outage, []]), [[6_000, 40_000, 'unknown']], 'two are frozen');
+  assert.equal(leaderless([[], [], []], 60_000, [outage, [], []]), [], 'one follower was silent');
+  assert.equal(leaderless([[], [], [led]], 60_000, [outage, outage, []]), [], 'the leader has kept its majority');
+  assert.equal(leaderless([[led], elected, []], 60_000, [[[39_000, 50_000]], [], []]), [[39_000, 46_000]]);
 });
 
 test('rows that came in datagrams are taken once, even if the newest one comes late on the stream', () => {

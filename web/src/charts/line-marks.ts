@@ -82,17 +82,19 @@ export function drawBands(plot: uPlot, times: readonly number[], step: number, b
   ctx.restore();
 }
 
+const LEADERLESS = { election: 'shard without leader', handover: 'shard handed over', unknown: 'leader unknown' };
+
 /** Marks the times without a leader. Even the shortest is drawn at least as a line. */
 export function drawLeaderless(plot: uPlot, leaderless: readonly Leaderless[], hasLabels: boolean): void {
   const { left, top, width: inner, height } = plot.bbox;
   const right = left + inner;
   const { ctx } = plot;
-  const bands = leaderless.flatMap(([from, to, isHandover]) => {
+  const bands = leaderless.flatMap(([from, to, kind]) => {
     const [x, end] = [plot.valToPos(from, 'x', true), plot.valToPos(to, 'x', true)];
     const start = Math.max(left, x);
     if (end < left || x > right) return [];
     // The label has no duration, because that depends on which members still remember the election.
-    const text = isHandover ? 'shard handed over' : 'shard without leader';
+    const text = LEADERLESS[kind ?? 'election'];
     return [{ start, end: Math.max(start + 1.5 * uPlot.pxRatio, Math.min(right, end)), text }];
   });
   for (const { start, end } of bands) {

@@ -32,6 +32,7 @@ function useGaps({ source, view }: ShownHost): () => Gap[] {
     const skew = source.host()?.clockSkewMs ?? 0;
     const [from, to] = view.range();
     return elections()
+      .filter(([, , kind]) => kind !== 'unknown')
       .map(([start, end]): Gap => [(start + skew) / 1000, (end + skew) / 1000])
       .filter(([start, end]) => end >= from && start <= to && end - start >= NOTICED_SECONDS);
   });

@@ -77,10 +77,7 @@ export function Meanwhile(props: { host: WatchedHost; hostId: string; shard: num
     ELECTIONS_EVERY_MS,
   );
   const leaderless = () =>
-    elections().map(
-      ([from, to, isHandover = false]) =>
-        [(from + props.skewMs) / 1000, (to + props.skewMs) / 1000, isHandover] as const,
-    );
+    elections().map(([from, to, kind]) => [(from + props.skewMs) / 1000, (to + props.skewMs) / 1000, kind] as const);
   const end = createMemo(() => {
     host.version();
     return newestMoment(null, host.rows.times.at(-1));
