@@ -64,10 +64,17 @@ export const newRow = ({ clock }: Stage, timeMs: Millis, broker: string | null):
   broker,
 });
 
+function watchedInspector(clock: ClockView, stage: Stage, { changed, recorder }: AgentWatcher) {
+  const inspector = createInspector({ clock });
+  recorder?.watch?.(inspector);
+  followInspector(inspector, stage.clock, changed);
+  return inspector;
+}
+
 /** Gets what the statechart of an agent does. */
 export interface AgentWatcher {
   readonly changed: (change: MachineChange) => void;
-  readonly recorder?: Partial<Pick<Recorder, 'watch'>> | undefined;
+  readonly recorder?: Partial<Pick<Recorder, 'watch' | 'died'>> | undefined;
 }
 
 export const METRIC = 'scenario.load';
@@ -232,9 +239,7 @@ export function createHost(
     if (running !== null) return;
     const clock = createClockView(stage.clock, { leaps: true });
     const warn = (text: string) => void warnings.push({ at: stage.clock.monotonic(), text });
-    const inspector = createInspector({ clock });
-    recorder?.watch?.(inspector);
-    followInspector(inspector, stage.clock, changed);
+    const inspector = watchedInspector(clock, stage, { changed, recorder });
     const life = random.fork(`${name}/${starts++}`);
     const queue = watch(openQueue({ disk, directory: '/queue', clock, crc32c, warn, limits: limits.agent }));
     const schemas = openSchemaTable(disk, '/agent', warn);
@@ -282,6 +287,7 @@ export function createHost(
       running?.clock.revoke();
       running = null;
       changed({ at: stage.clock.monotonic(), id: `agent/${name}`, state: null });
+      recorder?.died?.(`agent/${name}`, stage.clock.now());
       stage.disconnect(`agent:${name}`);
       // The dead process may still write to its open files, which belong to the old disk.
       disk = disk.copy();

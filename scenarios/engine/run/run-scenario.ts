@@ -75,7 +75,7 @@ export interface RunOptions {
   /** Resolves if the run must end early. All faults are healed first. */
   readonly interrupted?: Promise<void>;
   /** Records the faults, and the statecharts of the agents. */
-  readonly recorder?: (Pick<Recorder, 'fault'> & Partial<Pick<Recorder, 'watch'>>) | undefined;
+  readonly recorder?: (Pick<Recorder, 'fault'> & Partial<Pick<Recorder, 'watch' | 'died'>>) | undefined;
   /** The indexes of steps that keep their time and name, but do nothing. */
   readonly without?: readonly number[] | undefined;
 }

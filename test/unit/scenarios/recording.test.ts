@@ -54,6 +54,17 @@ test('a recording has the crash, the election after it, and the messages of both
   assert.ok(votes.length > 0);
 });
 
+test('an agent that has crashed is not running in the recording', async () => {
+  const recorder = createRecorder();
+  const steps = [{ at: '1s', fault: 'crash', target: 'agent:host-1', for: '1s' }];
+  await simulate(scenario.read({ name: 'an agent dies', for: '3s', workload: { hosts: 1 }, steps }, []), { recorder });
+  const recording = recorder.recording('');
+  const agent = tracksOf(recording).get('agent/host-1');
+  const crash = recording.faults[0]?.from ?? 0;
+  const isRunning = (at: number) => agent !== undefined && stateAt(agent, at) !== '';
+  assert.equal([crash - 100, crash + 500, crash + 1_500].map(isRunning), [true, false, true]);
+});
+
 test('the run of a whole cluster has the votes of its elections', async () => {
   const recorder = createRecorder();
   const steps = [{ at: '3s', fault: 'crash', target: 'leader', for: '1s' }];

@@ -1,7 +1,7 @@
 // What the inspector's timeline tells: elections, faults, and the successors of statecharts.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { electionsOf, roundText } from '../../../web/src/pages/inspector/election.ts';
+import { electionsOf, openRounds, roundText } from '../../../web/src/pages/inspector/election.ts';
 import { faultsAt, faultText, otherFaultRows } from '../../../web/src/pages/inspector/faults.ts';
 import { stagedFaults } from '../../../web/src/pages/inspector/live-tracks.ts';
 import type { Message } from '../../../web/src/pages/inspector/source.ts';
@@ -72,6 +72,17 @@ test('an election leaves out the tries without a majority, and the late answer o
     ['c', 'd', 'c'],
   );
   assert.equal(election?.range, [1000, 1006]);
+});
+
+test('while nobody leads, the last requests of each member are told', () => {
+  const deposed = { at: 50, event: 'timeout', from: 'leader.settling', to: 'follower' };
+  const old = winner('c', 0, 1);
+  const tracks = [{ ...old, state: 'follower', transitions: [...old.transitions, deposed] }];
+  const tries = messagesOf('100 c preVote 2 a b!', '101 a preVoteReply 2 c', '400 c preVote 2 a! b!');
+  const textsAt = (instant: number) => openRounds(tracks, tries, instant).map(roundText);
+  assert.equal(textsAt(20), []);
+  assert.equal(textsAt(200), ['c asked for pre-votes: a agreed; no answer was seen from b.']);
+  assert.equal(textsAt(500), ['c asked for pre-votes: no answer was seen from a and b.']);
 });
 
 test('a split vote is told with the term that follows it, and a recording without terms takes them from the votes', () => {

@@ -64,7 +64,7 @@ export function createRecorder(): Recorder {
     fault: (fault) => void faults.push(fault),
     died(process, at) {
       for (const id of machines.keys())
-        if (id.startsWith(`${process}/`) || id === `agent/vedette/${process}`)
+        if (id === process || id.startsWith(`${process}/`) || id === `agent/vedette/${process}`)
           recordTransition(id, at, 'process died', '');
     },
     recording(title) {

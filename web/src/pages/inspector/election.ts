@@ -1,9 +1,9 @@
 // Tells an election of the control group from its recorded messages: who asked, who voted for whom, and who refused.
 import { groupBy } from '../../../../src/core/base/collections.ts';
-import { isElection } from '../../parts/elections.ts';
+import { isElection, isLeading } from '../../parts/elections.ts';
 import { inOrder } from '../../parts/format.ts';
 import { isVote, type Message } from './source.ts';
-import { isControl, processOf, type Track, UNKNOWN } from './track.ts';
+import { isControl, processOf, stateAt, type Track, UNKNOWN } from './track.ts';
 
 export interface Election {
   readonly winner: string;
@@ -18,7 +18,7 @@ export interface Election {
 }
 
 /** The requests of one member for one term, and what became of them. */
-interface Round {
+export interface Round {
   readonly asker: string;
   readonly term: number;
   readonly isPreVote: boolean;
@@ -103,6 +103,27 @@ export function electionsOf(tracks: readonly Track[], messages: readonly Message
     const end = Math.min(Math.max(at, ...own.map(({ to }) => to)), at + 2 * (at - began));
     return { winner, term, at, range: [Math.min(began, ...own.map(({ from }) => from)), end], rounds };
   });
+}
+
+/** The last requests of each member that seeks votes at `instant` while nobody leads. */
+export function openRounds(tracks: readonly Track[], messages: readonly Message[], instant: number): Round[] {
+  const members = tracks.filter(isControl);
+  if (members.some((track) => isLeading(stateAt(track, instant)))) return [];
+  const after = victoriesOf(tracks).findLast(({ at }) => at <= instant)?.at ?? -Infinity;
+  const votes = messages.filter((one) => isVote(one) && one.sentAt > after && one.sentAt <= instant);
+  const requests = votes.filter(({ type }) => type === 'vote' || type === 'preVote');
+  return [...groupBy(requests, ({ from }) => from).values()]
+    .map((own) => {
+      const { type, term } = own.at(-1) as Message;
+      const last = own.filter((one) => one.type === type && one.term === term);
+      // An answer to an earlier request for the same term says nothing about this one.
+      const from = Math.min(...new Map(last.map(({ to, sentAt }) => [to, sentAt])).values());
+      return roundOf(
+        last,
+        votes.filter(({ sentAt }) => sentAt >= from),
+      );
+    })
+    .sort((a, b) => a.from - b.from);
 }
 
 const WORDS: readonly (readonly [Answer, vote: string, preVote: string])[] = [

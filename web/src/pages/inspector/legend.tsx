@@ -1,7 +1,7 @@
 // The lines below the timeline: who leads now or at the picked instant, how it was elected, and what the colours mean.
 import { For, Show } from 'solid-js';
 import { clockText } from './details.tsx';
-import { type Election, roundText } from './election.ts';
+import { type Election, type Round, roundText } from './election.ts';
 import { faultsAt, faultText } from './faults.ts';
 import type { Source } from './source.ts';
 import { leadershipAt, type Track } from './track.ts';
@@ -30,12 +30,18 @@ const SHAPES = {
   },
 };
 
-/** @param props.election the one that is going on at the instant, or the last before it. */
+const roundItem = (round: Round) => <li classList={{ muted: round.isPreVote }}>{roundText(round)}</li>;
+
+/**
+ * @param props.election the one that is being won at the instant, or the last before it.
+ * @param props.unwon the requests for votes since then. They are shown instead.
+ */
 export function Legend(props: {
   source: Source;
   tracks: readonly Track[];
   instant: number | null;
   election: Election | undefined;
+  unwon: readonly Round[];
 }) {
   const time = (at: number): string => clockText(props.source, at);
   function textAt(at: number | null): string {
@@ -57,11 +63,19 @@ export function Legend(props: {
           <span class="faults-now">Faults: {[...new Set(faults())].join('; ')}.</span>
         </Show>
       </p>
-      <Show when={props.election}>
+      <Show when={props.unwon.length > 0}>
+        <ol class="election" aria-label="The election">
+          <For each={props.unwon}>{roundItem}</For>
+          <li>
+            <b>Nobody has won yet.</b>
+          </li>
+        </ol>
+      </Show>
+      <Show when={props.unwon.length === 0 && props.election}>
         {(election) => (
           <ol class="election" aria-label="The election">
             <For each={election().rounds} fallback={<li class="muted">No request for votes is recorded.</li>}>
-              {(round) => <li classList={{ muted: round.isPreVote }}>{roundText(round)}</li>}
+              {roundItem}
             </For>
             <li>
               <b>
