@@ -10,7 +10,7 @@ export interface TransitionsWatch {
   readonly machines?: string | readonly string[];
   /** Begins this long ago: by default 2 s, and at most 15 minutes. */
   readonly backfillMs?: number;
-  /** Called when transitions may be late or missing. The stream continues. By default, the client prints a warning. */
+  /** Called when transitions may be late or missing, or an entry of `machines` matches nothing. The stream continues. By default, the client prints a warning. */
   readonly onProblem?: (problem: ApiError) => void;
 }
 
@@ -27,6 +27,36 @@ const OVERLAP_MS = 2_000;
 const WITHIN_MAX_MS = 15 * 60_000;
 /** What a silent process has done is asked for this long. A dead one would otherwise make all requests large. */
 const SILENT_MAX_MS = 60_000;
+/** Each entry of `machines` without transitions costs a request. */
+const CHECKED_MAX = 10;
+const OPTIONS = ['machines', 'backfillMs', 'onProblem'];
+
+function checkOptions(options: TransitionsWatch): void {
+  function refuse(field: string, value: unknown, wanted: string): never {
+    throw new ApiError('INVALID_ARGUMENT', `${field} is ${JSON.stringify(value)}; it must be ${wanted}`, field);
+  }
+  if (typeof options !== 'object' || options === null || Array.isArray(options))
+    refuse('options', options, "an object such as { machines: '*/raft/*' }");
+  const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name));
+  if (unknown !== undefined)
+    throw new ApiError('INVALID_ARGUMENT', `there is no option ${unknown}; use ${OPTIONS.join(', ')}`, unknown);
+  const { machines = [], backfillMs = 0, onProblem = warn } = options;
+  if ([machines].flat().some((glob) => typeof glob !== 'string'))
+    refuse('machines', machines, 'an id or a glob, or a list of them');
+  if (!(typeof backfillMs === 'number' && backfillMs >= 0 && backfillMs <= WITHIN_MAX_MS))
+    refuse('backfillMs', backfillMs, `a number of milliseconds from 0 to ${WITHIN_MAX_MS} (15 minutes)`);
+  if (typeof onProblem !== 'function') refuse('onProblem', onProblem, 'a function');
+}
+
+/** False if that is not known, because a process does not answer. */
+async function matchesNothing(request: Request, glob: string, first: Answer, signal: AbortSignal): Promise<boolean> {
+  const escaped = glob.replace(/[\\^$.+()[\]{}|]/g, '\\$&');
+  const pattern = new RegExp(`^${escaped.replaceAll('?', '.').replace(/\*+/g, '.*')}$`, 'su');
+  if (glob === '' || first.transitions.some(({ id }) => pattern.test(id))) return false;
+  const q = glob.split(/[*?]/).reduce((longest, part) => (part.length > longest.length ? part : longest));
+  const list = await request('GET /api/v1/machines', { query: { q }, signal }).catch(() => null);
+  return list?.complete === true && !list.machines.some(({ id }) => pattern.test(id));
+}
 
 /** Returns a function that picks the new transitions of an answer. @param since no later request reaches further back. */
 function createNewsFilter(): (answer: Answer, since: number) => Transition[] {
@@ -62,13 +92,8 @@ const warn = ({ message }: ApiError) => console.warn(`vedette: ${message}`);
 
 export const watchTransitions = (request: Request, options: TransitionsWatch = {}): Observable<Transition> =>
   new Observable((subscriber) => {
+    checkOptions(options);
     const { machines, backfillMs = OVERLAP_MS, onProblem = warn } = options;
-    if (!(backfillMs >= 0 && backfillMs <= WITHIN_MAX_MS))
-      throw new ApiError(
-        'INVALID_ARGUMENT',
-        `backfillMs is ${backfillMs}; it must be from 0 to ${WITHIN_MAX_MS}`,
-        'backfillMs',
-      );
     const newsIn = createNewsFilter();
     const stopped = new AbortController();
     let timer: ReturnType<typeof setTimeout> | undefined;
@@ -83,12 +108,21 @@ export const watchTransitions = (request: Request, options: TransitionsWatch = {
       const query = { machines, within: `${Math.min(WITHIN_MAX_MS, Math.ceil(began - since) + 1)}ms` };
       const signal = AbortSignal.any([stopped.signal, AbortSignal.timeout(TIMEOUT_MS)]);
       const answer = await request('GET /api/v1/transitions', { query, signal });
+      if (!hasAnswered) void reportUnmatched(answer);
       hasAnswered = true;
       since = Math.max(since, began - (answer.complete ? OVERLAP_MS : SILENT_MAX_MS));
       const problem = problemOf(answer, newestAt);
       newestAt = answer.transitions.reduce((newest, { at }) => Math.max(newest, at), answer.forgottenUntil ?? newestAt);
       for (const transition of newsIn(answer, since)) subscriber.next(transition);
       return problem;
+    }
+
+    async function reportUnmatched(first: Answer): Promise<void> {
+      for (const glob of [machines ?? []].flat().slice(0, CHECKED_MAX)) {
+        if (!(await matchesNothing(request, glob, first, stopped.signal)) || subscriber.closed) continue;
+        const message = `no statechart matches ${JSON.stringify(glob)} yet; an id looks like broker-1/raft/control`;
+        onProblem(new ApiError('NOT_FOUND', message, 'machines'));
+      }
     }
 
     function survive(caught: unknown): ApiError {

@@ -64,4 +64,25 @@ test('it ends if the token is refused, or the first answer is that of no dashboa
   assert.deepEqual((await watch(list(), new ApiError('NOT_FOUND', ''))).seen, ['NOT_FOUND']);
 });
 
+test('it refuses wrong options, and warns of a glob that matches no statechart', async () => {
+  const request = async () => ({ ...list(), machines: [{ id: 'broker-1/raft/control' }] });
+  async function messagesOf(options: object): Promise<string> {
+    const seen: string[] = [];
+    const note = ({ message }: Error) => seen.push(message);
+    const subscription = watchTransitions(request as Request, { ...options, onProblem: note }).subscribe({
+      error: note,
+    });
+    await setImmediate();
+    subscription.unsubscribe();
+    return seen.join('\n');
+  }
+  assert.match(await messagesOf({ machine: 'a' }), /no option machine; use machines/);
+  assert.match(await messagesOf({ machines: 5 }), /machines is 5; it must be an id or a glob/);
+  assert.match(await messagesOf({ backfillMs: '5m' }), /backfillMs is "5m"; .* milliseconds/);
+  assert.match(
+    await messagesOf({ machines: ['*/raft/*', 'raft/control'] }),
+    /^no statechart matches "raft\/control".*$/,
+  );
+});
+
 test.run();
