@@ -19,7 +19,7 @@ const RUN: Flags = {
   junit: { value: 'FILE', help: 'run: write the result as JUnit XML' },
   attach: {
     value: 'ADDR,…',
-    help: 'run --mode live: use the running cluster with this dashboard, the first that answers; `vedette up` must have started it',
+    help: 'run: use the running cluster with this dashboard, the first that answers; `vedette up` must have started it. Implies --mode live',
   },
 };
 const BOTH: Flags = {
@@ -65,12 +65,13 @@ async function runScenario(values: Values): Promise<number> {
       'words',
       `unexpected argument ${JSON.stringify(files[0])}: only vedette scenario run takes files`,
     );
-  const mode = values.text('mode');
+  const attach = values.optional('attach');
+  const mode = attach !== undefined && action === 'run' && !values.isSet('mode') ? 'live' : values.text('mode');
   if (mode !== 'sim' && mode !== 'live') throw invalidArgument('mode', `--mode must be sim or live, not ${mode}`);
   if (mode === 'live' && action !== 'run')
     throw invalidArgument('mode', `--mode live works only with vedette scenario run`);
-  const attach = values.optional('attach');
-  if (attach !== undefined && mode !== 'live') throw invalidArgument('attach', '--attach needs --mode live');
+  if (attach !== undefined && action === 'run' && mode === 'sim')
+    throw invalidArgument('attach', '--attach uses a real cluster, so leave out --mode sim');
   if (attach !== undefined) parseAddresses(attach, 'attach');
   const seed = values.optional('seed');
   if (seed !== undefined) parseCount(seed, 'seed', 0, Number.MAX_SAFE_INTEGER);

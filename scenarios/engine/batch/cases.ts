@@ -32,9 +32,17 @@ function notesOf({ expectations, faults, noMajority, stoppedShards, warnings }: 
   const shards = [...new Set(stoppedShards.map(({ shard }) => shard))].sort(byNumber);
   const stopped = [...(noMajority.length > 0 ? ['control'] : []), ...shards];
   const idle = faults.filter(({ state, touched }) => state === 'done' && touched === 0);
+  // A lost majority explains a failure. Without one, the first line of the evidence must.
+  const missed = expectations
+    .filter(({ isMet }) => !isMet)
+    .map(
+      ({ expectation, evidence }) =>
+        `missed \`${expectation}\`${stopped.length > 0 ? '' : `: ${evidence.split('\n')[0]}`}`,
+    );
+  const alive = missed.length === 0 ? [] : ['every majority is alive'];
   return [
-    ...(stopped.length === 0 ? [] : [`no majority in ${stopped.join(', ')}`]),
-    ...expectations.filter(({ isMet }) => !isMet).map(({ expectation }) => `missed \`${expectation}\``),
+    ...(stopped.length === 0 ? alive : [`no majority in ${stopped.join(', ')}`]),
+    ...missed,
     ...idle.map(({ fault }) => `\`${fault}\` had no effect`),
     ...warnings,
   ];
@@ -45,10 +53,19 @@ export function casesText(title: string, of: Each, reports: readonly Report[], p
   const lines = reports.map((report) =>
     `  ${markOf(report.verdict === 'passed', paint)} ${report.case?.padEnd(width)}  ${report.verdict.padEnd(7)}  ${notesOf(report).join('; ')}`.trimEnd(),
   );
-  const stopping = reports.filter(({ stoppedShards }) => stoppedShards.length > 0).length;
-  const passed = reports.filter(({ verdict }) => verdict === 'passed').length;
-  const verb = stopping === 1 ? 'stops' : 'stop';
-  return [title, ...lines, `${stopping} of ${counted(reports.length, of)} ${verb} a shard; ${passed} passed`].join(
-    '\n',
-  );
+  return [title, ...lines, summaryOf(of, reports)].join('\n');
+}
+
+const OUTCOMES = { passed: 'passed', failed: 'failed', invalid: 'proved nothing' } as const;
+
+/** Counts each case once. */
+function summaryOf(of: Each, reports: readonly Report[]): string {
+  const others = reports.filter(({ stoppedShards }) => stoppedShards.length === 0);
+  const stopping = reports.length - others.length;
+  const start = `${stopping} of ${counted(reports.length, of)} ${stopping === 1 ? 'stops' : 'stop'} a shard`;
+  const counts = Object.entries(OUTCOMES).flatMap(([outcome, text]) => {
+    const { length } = others.filter(({ verdict }) => verdict === outcome);
+    return length === 0 ? [] : [`${length} ${text}`];
+  });
+  return others.length === 0 ? start : `${start}; ${stopping === 0 ? '' : 'of the others, '}${counts.join(', ')}`;
 }

@@ -49,7 +49,8 @@ test('wrong usage has exit code 2 and a helpful message', async () => {
     [['run', 'x.yaml', '--mode', 'lively'], /--mode must be sim or live, not lively/],
     [['fuzz', '--mode', 'live'], /--mode live works only with vedette scenario run/],
     [['run', 'x.yaml', '--seed', 'abc'], /--seed "abc" must be a whole number/],
-    [['run', 'x.yaml', '--attach', '127.0.0.1:7411'], /--attach needs --mode live/],
+    [['run', 'x.yaml', '--attach', '127.0.0.1:7411', '--mode', 'sim'], /--attach .* leave out --mode sim/],
+    [['run', 'x.yaml', '--attach', '127.0.0.1:7411', '--world'], /--world works only with/],
   ];
   for (const [args, pattern] of wrong)
     await rejects(scenarioCommand.run(parseFlags(scenarioCommand, args, {})), {
