@@ -1,6 +1,6 @@
 // A stream that continues when its source breaks or ends, or the first message does not come in time: it opens another source, at the last
 // position. The chart (machines/viewer-subscription.ts) decides when.
-import { BehaviorSubject, type Subscription } from 'rxjs';
+import { BehaviorSubject, of, type Subscription } from 'rxjs';
 import { hasCode, VedetteError } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
 import {
@@ -41,8 +41,13 @@ export interface ReconnectingStream {
 export const isWrongRequest = (error: unknown): error is VedetteError =>
   hasCode(error, 'INVALID_ARGUMENT', 'UNIMPLEMENTED');
 
+function retryDelay<T>(attempt: number, { brokers, random }: ReconnectingStreamPorts<T>): number {
+  const { backoffBaseMs: baseMs, backoffMaxMs: maxMs } = limits.dashboard;
+  return nextTargetDelay(attempt, brokers(), { baseMs, maxMs }, random);
+}
+
 export function openReconnectingStream<T>(ports: ReconnectingStreamPorts<T>): ReconnectingStream {
-  const { clock, random } = ports;
+  const { clock } = ports;
   let upstream: { source: Source<T>; subscription: Subscription } | null = null;
   let retry: Timer | null = null;
   let isFed = true;
@@ -74,7 +79,9 @@ export function openReconnectingStream<T>(ports: ReconnectingStreamPorts<T>): Re
       case 'releaseUpstream':
         return upstream?.source.resume();
       case 'scheduleRetry':
-        return scheduleRetry(effect.params.failures);
+        retry?.cancel();
+        retry = clock.after(retryDelay(effect.params.failures, ports), () => sendEvent('retry.due'));
+        return;
     }
   }
 
@@ -99,13 +106,11 @@ export function openReconnectingStream<T>(ports: ReconnectingStreamPorts<T>): Re
       error: (error: unknown) => isCurrent() && lost(error),
       complete: () => isCurrent() && sendEvent('upstream.lost'),
     });
-    isFed = true;
-    subscription.add(
-      source.isFed?.subscribe((value) => {
-        isFed = value;
-        if (hasAnswered) sendEvent(isFed ? 'feed.back' : 'feed.lost');
-      }),
-    );
+    const feed = (source.isFed ?? of(true)).subscribe((value) => {
+      isFed = value;
+      if (hasAnswered) sendEvent(isFed ? 'feed.back' : 'feed.lost');
+    });
+    subscription.add(feed);
     upstream = { source, subscription };
   }
 
@@ -126,13 +131,6 @@ export function openReconnectingStream<T>(ports: ReconnectingStreamPorts<T>): Re
     close();
     sendEvent('refused');
     ports.refused(error);
-  }
-
-  function scheduleRetry(attempt: number): void {
-    retry?.cancel();
-    const { backoffBaseMs: baseMs, backoffMaxMs: maxMs } = limits.dashboard;
-    const delay = nextTargetDelay(attempt, ports.brokers(), { baseMs, maxMs }, random);
-    retry = clock.after(delay, () => sendEvent('retry.due'));
   }
 
   return {

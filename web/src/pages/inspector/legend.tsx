@@ -1,7 +1,7 @@
 // The lines below the timeline: who leads now or at the picked instant, how it was elected, and what the colours mean.
-import { For, Show } from 'solid-js';
+import { createMemo, For, Show } from 'solid-js';
 import { clockText } from './details.tsx';
-import { type Election, type Round, roundText } from './election.ts';
+import { type Election, openRounds, type Round, roundText } from './election.ts';
 import { faultsAt, faultText } from './faults.ts';
 import type { Source } from './source.ts';
 import { leadershipAt, type Track } from './track.ts';
@@ -32,16 +32,12 @@ const SHAPES = {
 
 const roundItem = (round: Round) => <li classList={{ muted: round.isPreVote }}>{roundText(round)}</li>;
 
-/**
- * @param props.election the one that is being won at the instant, or the last before it.
- * @param props.unwon the requests for votes since then. They are shown instead.
- */
+/** @param props.election the one that is being won at the instant, or the last before it. Later requests for votes are shown instead. */
 export function Legend(props: {
   source: Source;
   tracks: readonly Track[];
   instant: number | null;
   election: Election | undefined;
-  unwon: readonly Round[];
 }) {
   const time = (at: number): string => clockText(props.source, at);
   function textAt(at: number | null): string {
@@ -54,6 +50,11 @@ export function Legend(props: {
       );
     return `At ${time(at)}: ${leadershipAt(props.tracks, at)}.${gone.join('')}`;
   }
+  const unwon = createMemo(() => {
+    const instant = props.instant ?? Infinity;
+    const isBeingWon = props.election !== undefined && props.election.at >= instant;
+    return isBeingWon ? [] : openRounds(props.tracks, props.source.messages(), instant);
+  });
   const faults = () => faultsAt(props.source.faults(), props.instant ?? props.source.span()[1]).map(faultText);
   return (
     <footer>
@@ -63,15 +64,15 @@ export function Legend(props: {
           <span class="faults-now">Faults: {[...new Set(faults())].join('; ')}.</span>
         </Show>
       </p>
-      <Show when={props.unwon.length > 0}>
+      <Show when={unwon().length > 0}>
         <ol class="election" aria-label="The election">
-          <For each={props.unwon}>{roundItem}</For>
+          <For each={unwon()}>{roundItem}</For>
           <li>
             <b>Nobody has won yet.</b>
           </li>
         </ol>
       </Show>
-      <Show when={props.unwon.length === 0 && props.election}>
+      <Show when={unwon().length === 0 && props.election}>
         {(election) => (
           <ol class="election" aria-label="The election">
             <For each={election().rounds} fallback={<li class="muted">No request for votes is recorded.</li>}>

@@ -3,7 +3,7 @@
 import { createEffect, createMemo, createSignal, For, on, Show } from 'solid-js';
 import { useKeys } from '../../frame/keyboard.ts';
 import { shortDuration } from '../../parts/format.ts';
-import { type Election, electionsOf, openRounds } from './election.ts';
+import { type Election, electionsOf } from './election.ts';
 import { Lanes, type Range } from './lanes.tsx';
 import { Legend } from './legend.tsx';
 import { createPlayback } from './playback.ts';
@@ -88,10 +88,6 @@ export function Timeline(props: {
 
   const elections = createMemo(() => electionsOf(props.tracks, props.source.messages()));
   const election = () => elections().findLast((one) => rangeAround(one)[0] <= (props.instant ?? Infinity));
-  const unwon = createMemo(() => {
-    const instant = props.instant ?? Infinity;
-    return (election()?.at ?? -Infinity) >= instant ? [] : openRounds(props.tracks, props.source.messages(), instant);
-  });
   /** Zooms to an election when its instant is picked. In a live cluster, its votes may arrive later. */
   const elected = createMemo(() => elections().find(({ at }) => at === props.instant), undefined, {
     equals: (a, b) => String(a?.range) === String(b?.range),
@@ -152,13 +148,7 @@ export function Timeline(props: {
         </div>
       </header>
       <Lanes {...props} range={range()} onRange={setChosenRange} onZoom={zoom} />
-      <Legend
-        source={props.source}
-        tracks={props.tracks}
-        instant={props.instant}
-        election={election()}
-        unwon={unwon()}
-      />
+      <Legend source={props.source} tracks={props.tracks} instant={props.instant} election={election()} />
     </section>
   );
 }
