@@ -3,6 +3,7 @@
 import { strict as assert } from 'node:assert';
 import { suite } from 'uvu';
 import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { Json } from '../../../src/actors/base/api/table/json.ts';
 import { alertId } from '../../../src/core/alerts/alert-log.ts';
 import type { BrokerId } from '../../../src/core/base/ids.ts';
 import type { ControlState } from '../../../src/core/features/control/control-state.ts';
@@ -64,6 +65,21 @@ test('the end of a check’s alert has its title, and says if it was paused or d
   await call('PUT', 'checks/job', JOB);
   await call('POST', 'checks/job/ping');
   assert.equal(await next(), `Ended: ${text} (the check was deleted)`);
+});
+
+test('no check depends on a new one that has the name of a deleted one', async () => {
+  const { call } = await started();
+  for (const name of ['db', 'queue']) await call('PUT', `checks/${name}`, JOB);
+  const before = (await call('PUT', 'checks/job', { ...JOB, dependsOn: ['db', 'queue'] })) as Json<'Check'>;
+  async function renew(name: string) {
+    await call('DELETE', `checks/${name}`);
+    await call('PUT', `checks/${name}`, JOB);
+    const { dependsOn, createdMs } = (await call('GET', 'checks/job')) as Json<'Check'>;
+    assert.equal(createdMs, before.createdMs);
+    return dependsOn;
+  }
+  assert.deepEqual(await renew('db'), ['queue']);
+  assert.equal(await renew('queue'), undefined);
 });
 
 test('a new receiver gets the alerts that a deleted one of its name was told', async () => {

@@ -13,13 +13,21 @@ async function removeUses(name: string, ports: DocumentPorts): Promise<boolean> 
   const listing = [...pages.all()].filter(([, { checks }]) => Object.values(checks).includes(name));
   const acceptances = openStore(acceptanceKind, ports);
   const accepted = [...acceptances.all()].filter(([, { host, subject }]) => host === '' && subject === name);
+  const others = openStore(newCheckKind, ports);
+  const depending = [...others.all()].filter(([, { check }]) => check.dependsOn?.includes(name));
+  await Promise.all(
+    depending.map(([other, stored]) => {
+      const dependsOn = (stored.check.dependsOn ?? []).filter((parent) => parent !== name);
+      return others.write(other, { ...stored, check: { ...stored.check, dependsOn } }, stored.version);
+    }),
+  );
   await Promise.all(
     listing.map(([page, { title, checks }]) =>
       pages.write(page, { title, checks: filterValues(checks, (check) => check !== name) }, pages.versionOf(page)),
     ),
   );
   for (const [id] of accepted) await acceptances.remove(id);
-  return listing.length + accepted.length > 0;
+  return depending.length + listing.length + accepted.length > 0;
 }
 
 /**
@@ -40,7 +48,7 @@ export async function removeCheck(
     if (!(error instanceof VedetteError)) throw error;
     throw new VedetteError(
       error.code,
-      `the check ${JSON.stringify(name)} is deleted, but status pages or accepted alerts may still name it: ${error.message}. Delete it again`,
+      `the check ${JSON.stringify(name)} is deleted, but other checks, status pages or accepted alerts may still name it: ${error.message}. Delete it again`,
     );
   });
   if (!exists && !wasUsed) throw missingDocument(newCheckKind, name);

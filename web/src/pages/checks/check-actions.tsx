@@ -16,7 +16,10 @@ function dependentsOf({ name, url }: Check, checks: readonly Check[], pages: rea
       showing.map((page) => `/status/${page.name}`),
       (list) => `It is taken off the public status page ${list}.`,
     ),
-    ...sentenceAbout(depending.map(titleOf), (list) => `These checks depend on it: ${list}.`),
+    ...sentenceAbout(
+      depending.map(titleOf),
+      (list) => `These checks depend on it: ${list}. They lose that dependency.`,
+    ),
     `${url === '' ? 'The URL that the job calls stops working. ' : ''}A new check of this name begins without its history.`,
   ];
 }
