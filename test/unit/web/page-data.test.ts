@@ -303,6 +303,13 @@ test('a shard had no working leader while its leader or most of its members were
   const outage = [[6_000, 40_000]] as const;
   assert.equal(leaderless([elected, [], []], 60_000, [outage, outage, outage]), [[6_000, 46_000]], 'all have crashed');
   assert.equal(leaderless([[], [], []], 40_000, [outage, outage, []]), [[6_000, 40_000, 'unknown']], 'two are frozen');
+  const longer = [[6_000, 55_000]] as const;
+  assert.equal(leaderless([elected, [], []], 60_000, [[], longer, longer]), [[6_000, 46_000]], 'the winner answers');
+  const outvoted = [change(44_000, 'follower', 'preCandidate'), change(46_000, 'preCandidate', 'follower')];
+  assert.equal(leaderless([outvoted, [], []], 60_000, [[], longer, longer]), [
+    [6_000, 46_000],
+    [46_000, 55_000, 'unknown'],
+  ]);
   assert.equal(leaderless([[], [], []], 60_000, [outage, [], []]), [], 'one follower was silent');
   assert.equal(leaderless([[], [], [led]], 60_000, [outage, outage, []]), [], 'the leader has kept its majority');
   assert.equal(leaderless([[led], elected, []], 60_000, [[[39_000, 50_000]], [], []]), [[39_000, 46_000]]);

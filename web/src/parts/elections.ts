@@ -59,10 +59,10 @@ function electionTimes(members: Members, now: number): Leaderless[] {
   });
 }
 
-/** The times in which no more than half of the members answered, unless one that answered kept leading. */
-function silentTimes(members: Members, silences: Silences): Gap[] {
+/** The times in which no more than half of the members answered, unless one that answered kept leading. They are split at `cuts`. */
+function silentTimes(members: Members, silences: Silences, cuts: readonly number[]): Gap[] {
   const isSilent = (member: number, at: number) => silences[member]?.some(([from, to]) => from <= at && at < to);
-  const edges = [...new Set(silences.flat(2))].sort((a, b) => a - b);
+  const edges = [...new Set([...silences.flat(2), ...cuts])].sort((a, b) => a - b);
   return edges.flatMap((from, index): Gap[] => {
     const to = edges[index + 1];
     const answering = members.filter((_, member) => !isSilent(member, from));
@@ -86,12 +86,15 @@ export function leaderless(members: Members, now: number, silences: Silences = [
     const silence = ofLeaders.find(([start, end]) => start < from && from <= end);
     return silence === undefined ? election : [silence[0], to];
   });
-  const unknown = silentTimes(members, silences).map(([from, to]): Leaderless => [from, to, 'unknown']);
+  const ends = elections.map(([, to]) => to);
+  const unknown = silentTimes(members, silences, ends).map(([from, to]): Leaderless => [from, to, 'unknown']);
   const merged: Leaderless[] = [];
   for (const time of [...elections, ...unknown].sort(([a], [b]) => a - b)) {
     const last = merged.at(-1);
     const slackMs = last?.[2] === 'unknown' && time[2] === undefined ? WAKING_MS : 0;
-    if (last === undefined || time[0] > last[1] + slackMs) merged.push(time);
+    // An election may have been won by a member that does not answer.
+    const isAfterElection = last !== undefined && last[2] !== 'unknown' && time[2] === 'unknown' && time[0] >= last[1];
+    if (last === undefined || isAfterElection || time[0] > last[1] + slackMs) merged.push(time);
     else {
       const both = [last[0], Math.max(last[1], time[1])] as const;
       merged[merged.length - 1] = last[2] === 'unknown' && time[2] === 'unknown' ? [...both, 'unknown'] : both;
