@@ -88,7 +88,7 @@ async function selectFromLog(
   // Sending all series to the child process would block this one for seconds if many parts are waiting.
   const select = createEntryFilter(wanted.hasSeries);
   const found: HostEntry[] = [];
-  for (const part of parts) {
+  for (const part of parts.flatMap((whole) => narrowed(shard, whole, selection))) {
     const next = rowsOfPart(shard, part);
     for (let entries = await next(); entries !== null; entries = await next())
       for (const entry of entries) {
@@ -262,13 +262,7 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
       // The notification of the latest entries may still be on its way.
       follow();
       await reached(progress, shard.appliedIndex);
-      const parts = [...sections.before(selection.endMs + 1), ...unseen(reader)];
-      return selectFromLog(
-        shard,
-        parts.flatMap((part) => narrowed(shard, part, selection)),
-        selection,
-        pace,
-      );
+      return selectFromLog(shard, [...sections.before(selection.endMs + 1), ...unseen(reader)], selection, pace);
     },
     stop() {
       stopped = true;

@@ -119,7 +119,8 @@ test('an aggregate has all series of a schema that leaves the index of another s
   for (const live of [MANY, ['1']])
     for (let pause = 0; ; pause++) {
       const budget = createWindowBudget(() => 1e9);
-      const [first, second] = [createHotWindow(budget), createHotWindow(budget)];
+      const first = createHotWindow(budget);
+      const second = createHotWindow(budget);
       addRow(first, 'a', MANY, 1);
       addRow(second, 'b', live, 100);
       const earlier = budget.read(0, 100);
