@@ -23,6 +23,9 @@ import { evictedThrough, type Sources } from './sources.ts';
 /** A job goes through the chunks of all hosts, so it is not worth it for a smaller share of them. */
 const HOST_SHARE_MIN = 1 / 32;
 
+/** For the same reason, the number of jobs must not grow with the fleet. So they get larger for each this many hosts. */
+const FLEET_HOSTS = 1_000;
+
 const withLead = ({ startMs, endMs, leadMs = 0 }: WindowQuery): TimeRange => ({ startMs: startMs - leadMs, endMs });
 
 type HostsOfShards = ReadonlyMap<ReadableShard, readonly HostId[]>;
@@ -123,7 +126,7 @@ function* planWindows(
     ...query.reduced,
     ...range,
     ...columns,
-    windows: { numbersMax: limits.compute.windowNumbersMax, ...query.reduced.windows },
+    windows: { numbersMax: limits.compute.windowNumbersMax * Math.ceil(hosts.length / FLEET_HOSTS), ...query.reduced.windows },
     slabs: memory.slabs,
     headers: memory.headers,
     hosts,

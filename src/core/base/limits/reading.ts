@@ -120,7 +120,7 @@ export const compute = {
   startSamplesMin: 150_000,
   /** PromQL uses the threads for a selector that matches this many hosts with rows. Fewer are read on the main thread. */
   windowHostsMin: 16,
-  /** Numbers that one job returns for PromQL, in about 8 MB. The remaining hosts get another job. */
+  /** Numbers that one job returns for PromQL, in about 8 MB, for each 1,000 hosts of a broker. The remaining hosts get another job. */
   windowNumbersMax: 1_000_000,
   /** Threads end after this time without such a query. */
   idleMs: 30_000,
