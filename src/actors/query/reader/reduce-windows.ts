@@ -126,7 +126,10 @@ function* planWindows(
     ...query.reduced,
     ...range,
     ...columns,
-    windows: { numbersMax: limits.compute.windowNumbersMax * Math.ceil(hosts.length / FLEET_HOSTS), ...query.reduced.windows },
+    windows: {
+      numbersMax: limits.compute.windowNumbersMax * Math.ceil(hosts.length / FLEET_HOSTS),
+      ...query.reduced.windows,
+    },
     slabs: memory.slabs,
     headers: memory.headers,
     hosts,
