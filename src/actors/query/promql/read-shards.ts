@@ -20,7 +20,6 @@ import type { Clock } from '../../../streams/time/clock.ts';
 import { createPace, runPaced } from '../../../streams/run-work.ts';
 import type { HostSamples, HostSeries, HostWindows, ReadableShard, Reader } from '../reader/reader.ts';
 import type { SampleSet, SeriesSet, SummarizedSamples } from '../reader/reader.ts';
-import { despiteEviction } from '../reader/sources.ts';
 import { addHostSeries, type HostSeriesRequest, matchesEither } from './host-series.ts';
 import { readLabelList } from './label-lists.ts';
 import { isLabelList } from './list-selections.ts';
@@ -54,7 +53,7 @@ export type ReadShards = (
 export function createReadShards(ports: ReadShardsPorts): ReadShards {
   const read = createReadOnce(ports);
   return (shards, selection, signal) =>
-    despiteEviction(ports.reader, shards, rangeOf(selection), () => read(shards, selection, signal));
+    ports.reader.despiteEviction(shards, rangeOf(selection), () => read(shards, selection, signal));
 }
 
 function createReadOnce({ clock, reader }: ReadShardsPorts): ReadShards {

@@ -101,6 +101,7 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
       return shards[0]?.gone?.has(host) ?? missingThroughMs !== null;
     },
     hasAll,
+    despiteEviction: (shards, range, read) => despiteEviction({ hasAll }, shards, range, read),
     series: (all, query, pace) => readSet(all, query, (shards) => listSeries(sources, shards, query, pace)),
     labels: (all, query, name, pace) => readSet(all, query, (shards) => listTexts(sources, shards, query, name, pace)),
     samples: (all, query, pace) => readSet(all, query, (shards) => readSamples(sources, shards, query, pace)),

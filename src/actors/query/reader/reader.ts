@@ -129,6 +129,12 @@ export interface Reader {
   isInFiles(shard: ReadableShard, host: HostId): Promise<boolean>;
   /** False if the range has expired with its rollups, or if its samples are in lost files or have left the memory of a broker that has no files. */
   hasAll(shards: readonly ReadableShard[], range: TimeRange): boolean;
+  /** Calls `read` once more if it lacks samples because they have left memory meanwhile. */
+  despiteEviction<Result extends { readonly missingThroughMs: Millis | null }>(
+    shards: readonly ReadableShard[],
+    range: TimeRange,
+    read: () => Promise<Result>,
+  ): Promise<Result>;
   /** The series that have samples in the range, or shortly before or after it. */
   series(shards: readonly ReadableShard[], query: SeriesQuery, pace: Pace): Promise<SeriesSet<HostSeries>>;
   /** The values that these series have for a label, `instance` included, each once. @param name null gives the names of their labels. */
