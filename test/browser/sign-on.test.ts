@@ -292,7 +292,7 @@ test('on the page Settings, an admin changes roles without the secret, but not t
   }
   await card.getByRole('button', { name: 'Edit' }).click();
   await save({ Issuer: `${provider.issuer}/other` });
-  await says(page, 'clientSecret is missing');
+  await says(page, 'The client secret is missing');
   await save({ Issuer: provider.issuer, Roles: 'sales = viewer\n\ncn=a,dc=b = admin' });
   await says(page, 'whose role may have changed');
   await page.getByRole('button', { name: 'Close' }).click();

@@ -180,10 +180,12 @@ export function startQueries(
   const { clock } = stage;
   const clients = stage.clientsOf({ name: 'load:queries', clock: createClockView(clock) });
   const queries: QueryCounts = { answered: 0, refused: 0, failed: 0, error: '' };
+  let sent = 0;
   let isOver = false;
 
   async function ask(): Promise<void> {
     if (isOver) return;
+    sent++;
     clock.after(1000 / rate, () => void ask());
     const broker = brokers[random.integer(0, brokers.length - 1)];
     // The range moves once a second, as that of a chart does.
@@ -203,7 +205,8 @@ export function startQueries(
   return {
     queries,
     effect: {
-      touched: () => queries.answered + queries.refused + queries.failed,
+      // A busy broker may answer only after the step.
+      touched: () => sent,
       heal() {
         isOver = true;
       },
