@@ -76,13 +76,15 @@ export class LogContents {
   /** The timestamp of each entry from `first` on; 0 if it has none. */
   readonly #stamps: Millis[] = [];
   #first: LogIndex = Number.POSITIVE_INFINITY;
+  /** A shard with few entries must forget its hosts, too. So old entries are removed by this index or by this time, whichever comes first. */
   #nextTrim: LogIndex = 0;
+  #nextTrimMs: Millis = 0;
 
   /** @param firstReadable the oldest entry in the log. Older ones need not be listed, which limits the memory. */
   constructor(applied: Observable<AppliedEntry>, restored: Observable<void>, firstReadable: () => LogIndex) {
     consume(applied, (entry) => {
       this.#add(entry);
-      if (entry.index >= this.#nextTrim) this.#trim(entry, firstReadable());
+      if (entry.index >= this.#nextTrim || entry.stampMs >= this.#nextTrimMs) this.#trim(entry, firstReadable());
     });
     consume(restored, () => this.#removeThrough(Number.POSITIVE_INFINITY));
   }
@@ -114,6 +116,7 @@ export class LogContents {
 
   #trim({ index, stampMs }: AppliedEntry, firstReadable: LogIndex): void {
     this.#nextTrim = index + limits.shard.forgetEvery;
+    this.#nextTrimMs = stampMs + limits.subscriptions.horizonMs;
     const old = this.#stamps.findIndex((stamp) => stamp >= stampMs - limits.subscriptions.horizonMs);
     this.#removeThrough(Math.max(this.#first + old, firstReadable) - 1);
   }
