@@ -6,7 +6,7 @@
 //   --hosts      one size of the fleet, in place of 100 and 1,000
 //   --interval   seconds between the rows of a host, from 1 to 4, for a fleet that is too large for the machine. Programs change that
 //                much more slowly, too
-//   --seconds    rounds of each call, of about two seconds each. A page gets three visits at most
+//   --seconds    rounds of each call, of about six seconds each. A page gets twice as many visits, because one is little beside the noise
 //   --peers      afterwards does the same with VictoriaMetrics
 //
 // A store gets an hour of rows, a minute at a time. Then each host connects with TLS, and keeps reporting. The brokers run with their
@@ -17,7 +17,7 @@
 // seconds, or until the page is drawn and has its answers. It loads the page's scripts, as a first visit does, but its bytes are only those
 // of the API and the stream.
 //
-// The figure after ± is the noise: how much the cost of the arriving rows changed between the seconds before and after a round.
+// The figure after ± is the noise: how much the cost of the arriving rows changed between the three seconds before and after a round.
 //
 // A restart counts from the start of the stopped processes, until the top 10 of five minutes are the same as before. Meanwhile the
 // agents connect again, but the senders of VictoriaMetrics do not.
@@ -34,7 +34,7 @@ import { benchFlags } from './flags.ts';
 import type { Points } from './month/queries.ts';
 import { requirePeer } from './peers/programs.ts';
 import { type Call, CALLS, difference, pathOf, read, RECENT_TOP_10 } from './query/calls.ts';
-import { type Cost, costOf } from './query/cost.ts';
+import { type Cost, costOf, PERIOD_MS } from './query/cost.ts';
 import { openPages, PAGES } from './query/pages.ts';
 import { sendPast } from './query/past.ts';
 import { type Place, startOwnStore, startPeerStore, type Store } from './query/stores.ts';
@@ -46,9 +46,8 @@ import { historyFiles } from './support/history-files.ts';
 const SIZES = [100, 1_000];
 /** Calls end this long ago, because a store needs a moment until queries find a row. */
 const BEHIND_MS = 10_000;
-/** The last call of a round should end within its second. */
-const ROUND_MS = 800;
-const VISITS_MAX = 3;
+/** The last call of a round should end within its period. */
+const ROUND_MS = 0.8 * PERIOD_MS;
 const RESTART_WITHIN_MS = 10 * MINUTE_MS;
 const RESTART = 'a restart, until a whole answer';
 
@@ -146,7 +145,7 @@ async function measurePages(place: Place, cluster: Cluster, table: Table): Promi
   const pages = await openPages({ ...place, port: place.port + 2 * flags.brokers }, cluster);
   for (const page of PAGES)
     await table.attempt(`page ${page.title}`, async () => {
-      const cost = await pages.measure(page, Math.min(VISITS_MAX, flags.seconds));
+      const cost = await pages.measure(page, 2 * flags.seconds);
       table.row(`page ${page.title}`, `${column(costText(cost))}, ${sizeText(cost.bytes)}`, cost);
     });
   await pages.close();

@@ -4,25 +4,28 @@ import { median } from '../flags.ts';
 import { cpuSeconds, sleep } from '../support/children.ts';
 import { now } from '../support/figures.ts';
 
-/** Rows arrive in a pattern that repeats each second, so this waits for a whole number of seconds. */
+/** Rows arrive each second, and the rules run every three. */
+export const PERIOD_MS = 3_000;
+
+/** Waits for a whole number of periods. */
 async function watch(servers: readonly ChildProcess[], work: () => Promise<number>) {
   const usedMs = () => servers.reduce((sum, server) => sum + 1_000 * cpuSeconds(server), 0);
   const began = now();
   const before = usedMs();
   const count = await work();
-  await sleep(1_000 - ((now() - began) % 1_000));
+  await sleep(PERIOD_MS - ((now() - began) % PERIOD_MS));
   return { count, cpuMs: usedMs() - before, wallMs: now() - began };
 }
 
 export interface Cost {
   /** The median of the rounds. */
   readonly cpuMs: number;
-  /** What the servers use anyway varies from second to second. This is the median of those changes, in the same unit. */
+  /** What the servers use anyway varies from period to period. This is the median of those changes, in the same unit. */
   readonly noiseMs: number;
 }
 
 /**
- * The cost of one unit of work, without what the servers use anyway. That is measured for a second before and after each round.
+ * The cost of one unit of work, without what the servers use anyway. That is measured for a period before and after each round.
  * Child processes do not count, because the one that writes files works in bursts.
  *
  * @param work returns the number of units that it has done.

@@ -1,6 +1,7 @@
 // Lists the series in blocks, or the names or values of their labels. It reads only indexes.
 import type { SeriesDefinition } from '../../../../core/data/model/frame.ts';
 import type { FoundSeries, TooMany } from '../../../../core/data/history/found-series.ts';
+import type { StoredMetric } from '../../../../core/data/blocks/stored-definitions.ts';
 import { cached } from '../../../../core/base/cached.ts';
 import type { HostId, Millis } from '../../../../core/base/ids.ts';
 import { Texts } from '../../../../core/data/series/texts.ts';
@@ -27,7 +28,8 @@ export async function listSeries(
       read.pace,
     );
   const isFull = () => (texts?.found.size ?? table.all.length) > seriesMax;
-  for (const { blocks } of shards) {
+  for (const shard of shards) {
+    const blocks = texts === null ? shard.blocks : await withLackingMetrics(read, shard.blocks, filter, texts);
     const rest = texts === null || isFull() ? blocks : await addWholeBlocks({ read, filter, query }, blocks, texts);
     for (const block of rest) {
       if (isFull()) break;
@@ -43,6 +45,24 @@ export async function listSeries(
     read.pace,
   );
   return { kind: 'found', series, missingThroughMs };
+}
+
+/** Memory usually has the names of all metrics, so the directories show that no page is needed. */
+async function withLackingMetrics(
+  read: BlockRead,
+  blocks: readonly TimedBlock[],
+  filter: SeriesFilter,
+  texts: Texts,
+): Promise<readonly TimedBlock[]> {
+  if (texts.listed === 'instance') return blocks;
+  const mayAdd = (metric: StoredMetric) => texts.lacksMetric(metric) && filter.metric(metric) !== false;
+  const found: TimedBlock[] = [];
+  for (const block of blocks) {
+    const { metrics = [] } = (await read.directory(block)) ?? {};
+    if (metrics.some(mayAdd)) found.push(block);
+    await read.pace(20 + 3 * metrics.length);
+  }
+  return found;
 }
 
 /** The definitions that each list has got. Most come once for each host and block. */
