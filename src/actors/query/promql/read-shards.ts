@@ -96,7 +96,7 @@ async function readInParts(request: HostSeriesRequest): Promise<ShardsResult | n
 
 async function readSteps(request: HostSeriesRequest, prefersFiles = false): Promise<ShardsResult> {
   const { shards, selection, selector, reader, pace, signal } = request;
-  const results = createResults(selection, (host) => lastRowOf(reader, shards, host));
+  const results = createResults(selection, lastRowsOf(reader, shards));
   function* addAll(batch: readonly (HostSeries | HostSamples | HostWindows)[]): Work<void> {
     for (const series of batch)
       if ('windows' in series) yield results.addWindows(series);
@@ -131,13 +131,16 @@ export interface Results {
   add(host: HostId, labels: Labels, samples: SummarizedSamples): Work<void>;
 }
 
-/** The time of the host's newest row. Infinity if the host is offline or has no rows, because then all its series have ended. */
-function lastRowOf(reader: Reader, shards: readonly ReadableShard[], host: HostId): Millis {
-  for (const shard of shards) {
-    const newest = reader.newest(shard, host);
-    if (newest !== undefined && shard.hosts.get(host)?.state !== 'offline') return newest;
-  }
-  return Number.POSITIVE_INFINITY;
+/** Returns a function for the time of a host's newest row. That is Infinity if the host is offline or has no rows, because then all its series have ended. */
+function lastRowsOf(reader: Reader, shards: readonly ReadableShard[]): (host: HostId) => Millis {
+  // Series come shard by shard.
+  let shard: ReadableShard | undefined;
+  return (host) => {
+    if (shard === undefined || reader.newest(shard, host) === undefined)
+      shard = shards.find((one) => reader.newest(one, host) !== undefined);
+    if (shard === undefined || shard.hosts.get(host)?.state === 'offline') return Number.POSITIVE_INFINITY;
+    return reader.newest(shard, host) ?? Number.POSITIVE_INFINITY;
+  };
 }
 
 function groupsOf({ grouping, steps }: Selection): PartialAggregates | null {

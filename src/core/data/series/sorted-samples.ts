@@ -54,12 +54,19 @@ export function overlaid(earlier: TimesAndValues, later: TimesAndValues): TimesA
   let count = firstAtLeast(earlier.times, later.times[0] ?? 0);
   both.set(earlier.times.subarray(0, count));
   both.set(earlier.values.subarray(0, count), most);
-  for (let one = count, other = 0; one + other < most; count++) {
-    const earlierMs = earlier.times[one] ?? Number.POSITIVE_INFINITY;
-    const laterMs = later.times[other] ?? Number.POSITIVE_INFINITY;
-    both[count] = Math.min(earlierMs, laterMs);
-    both[most + count] = (laterMs <= earlierMs ? later.values[other++] : earlier.values[one]) ?? 0;
+  let one = count;
+  let other = 0;
+  for (; one < earlier.times.length && other < later.times.length; count++) {
+    const earlierMs = earlier.times[one] as number;
+    const laterMs = later.times[other] as number;
+    both[count] = laterMs <= earlierMs ? laterMs : earlierMs;
+    both[most + count] = (laterMs <= earlierMs ? later.values[other++] : earlier.values[one]) as number;
     if (earlierMs <= laterMs) one++;
   }
+  const rest = one < earlier.times.length ? earlier : later;
+  const from = rest === earlier ? one : other;
+  both.set(rest.times.subarray(from), count);
+  both.set(rest.values.subarray(from), most + count);
+  count += rest.times.length - from;
   return { times: both.subarray(0, count), values: both.subarray(most, most + count) };
 }

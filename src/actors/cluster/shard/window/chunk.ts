@@ -124,11 +124,18 @@ export class Chunk {
     return this.numbers[this.begin + (1 + series) * CHUNK_ROWS + row] ?? Number.NaN;
   }
 
+  /** Copies the times of all rows to the position `at`. */
+  copyTimes(into: Float64Array, at: number): void {
+    const { rows, first, interval } = this;
+    if (interval > 0) for (let row = 0; row < rows; row++) into[at + row] = first + row * interval;
+    else for (let row = 0; row < rows; row++) into[at + row] = this.time(row);
+  }
+
   /** Copies the first `rows` values of a series to the position `at`. */
   copyValues(series: number, rows: number, into: Float64Array, at: number): void {
     const numbers = this.packed?.values(this.begin, series, this.rows) ?? this.numbers;
     const from = this.isPacked ? 0 : this.begin + (1 + series) * CHUNK_ROWS;
-    into.set(numbers.subarray(from, from + rows), at);
+    for (let row = 0; row < rows; row++) into[at + row] = numbers[from + row] as number;
   }
 
   /** Moves the rows to a slab with room for `packedLengthMax`. The plain rows stay as they are, for the queries that are reading them. */

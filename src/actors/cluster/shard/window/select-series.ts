@@ -137,22 +137,33 @@ class RowSeries implements MemorySeries {
     if (chunks === undefined || chunks.length === 0) return NO_SAMPLES;
     const rowCount = chunks.reduce((sum, { rows }) => sum + rows, 0);
     const both = new Float64Array(2 * rowCount);
-    let count = 0;
-    let isAscending = true;
+    let at = 0;
     for (const chunk of chunks) {
-      const column = this.columns.get(chunk.schema.hash) ?? 0;
-      for (let row = 0; row < chunk.rows; row++) {
-        const time = chunk.time(row);
-        const value = time < range.startMs || time > range.endMs ? Number.NaN : chunk.value(column, row);
-        if (Number.isNaN(value)) continue;
-        if (count > 0 && time <= (both[count - 1] as number)) isAscending = false;
-        both[rowCount + count] = value;
-        both[count++] = time;
-      }
+      chunk.copyTimes(both, at);
+      chunk.copyValues(this.columns.get(chunk.schema.hash) ?? 0, chunk.rows, both, rowCount + at);
+      at += chunk.rows;
     }
-    const samples = { times: both.subarray(0, count), values: both.subarray(rowCount, rowCount + count) };
-    return isAscending ? samples : inOrder(samples);
+    return samplesIn(both, range);
   }
+}
+
+/** Keeps the rows of the range that have a value. @param both all times, and then all values. It is changed. */
+function samplesIn(both: Float64Array, { startMs, endMs }: TimeRange): TimesAndValues {
+  const rowCount = both.length / 2;
+  let count = 0;
+  let lastMs = Number.NEGATIVE_INFINITY;
+  let isAscending = true;
+  for (let row = 0; row < rowCount; row++) {
+    const time = both[row] as number;
+    const value = both[rowCount + row] as number;
+    if (time < startMs || time > endMs || Number.isNaN(value)) continue;
+    if (time <= lastMs) isAscending = false;
+    lastMs = time;
+    both[rowCount + count] = value;
+    both[count++] = time;
+  }
+  const samples = { times: both.subarray(0, count), values: both.subarray(rowCount, rowCount + count) };
+  return isAscending ? samples : inOrder(samples);
 }
 
 /** Of two samples of the same time, the one that was applied later counts. */
