@@ -62,6 +62,7 @@ test('without the dashboard, the page shows a lost connection, and later reconne
   cluster,
   page,
 }) => {
+  await page.locator('.corner:not([data-last-row="0"])').waitFor();
   const pid = await cluster.pid('dashboard');
   // The dashboard is frozen: the connection stays open, but is silent.
   process.kill(pid, 'SIGSTOP');

@@ -16,7 +16,7 @@ import { isSameJson } from '../../../src/core/base/collections.ts';
 import { type Answer, lastValue } from '../answers/answer.ts';
 import { createAnswer } from '../answers/read.ts';
 import { type Json, request } from '../parts/api.ts';
-import { linkState, subscribe, type SubscriptionHandlers } from '../stream/connection.ts';
+import { linkState, noteNewestRow, subscribe, type SubscriptionHandlers } from '../stream/connection.ts';
 import { createHostRows, type HostRows, rowsOf } from './host-rows.ts';
 
 export interface LiveRows {
@@ -114,7 +114,9 @@ export function createLiveRows({ hostIds, metrics, seconds, onEvent }: Wanted): 
   createEffect(
     on(past, (answer) => {
       const { missing = [], results = [] } = lastValue(answer) ?? {};
-      for (const result of results) if ('response' in result) add(rowsOf(result.response));
+      const rows = results.flatMap((result) => ('response' in result ? [rowsOf(result.response)] : []));
+      rows.forEach(add);
+      noteNewestRow(rows);
       draw();
       if (answer.state === 'fresh') setFilled((before) => new Set([...before, ...missing]));
     }),

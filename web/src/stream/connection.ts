@@ -61,13 +61,18 @@ client.status.subscribe((status) => {
   logInIfNeeded(status.problem);
 });
 
+/** Returns the newest timestamp of these rows. Call it also for recent rows that were requested: without a quorum, no others arrive. */
+export function noteNewestRow(rows: readonly Pick<Client.Rows, 'timestamps'>[]): number {
+  const newest = rows.reduce((most, { timestamps }) => Math.max(most, timestamps.at(-1) ?? 0), 0);
+  setNewestRow((before) => Math.max(before, newest));
+  return newest;
+}
+
 function noteArrival(rows: readonly Client.Rows[], subscribedAt: number): void {
   const now = Date.now();
-  let newest = 0;
-  for (const { timestamps } of rows) newest = Math.max(newest, timestamps.at(-1) ?? 0);
+  const newest = noteNewestRow(rows);
   if (newest >= Math.max(subscribedAt, connectedAt)) latencies.add(now, Math.max(0, serverNow() - newest));
   setLastArrival(now);
-  if (newest > newestRow()) setNewestRow(newest);
 }
 
 /** Subscribes until the returned function is called, also across reconnects. */
