@@ -2,17 +2,24 @@
 // Connections to real Redis servers: how they fail and recover.
 // needs: redis-server
 // watchdog: 120s
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { type AddressInfo, createConnection, createServer } from 'node:net';
+import { pipeline, Transform } from 'node:stream';
+import { createServer as createTlsServer } from 'node:tls';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { HostId } from '../../src/core/base/ids.ts';
+import { parseStorageUrl, type RedisStorage } from '../../src/core/base/net/storage-url.ts';
+import { redisCommand, type RedisLink } from '../../src/actors/storage/redis/link.ts';
+import { createRedisLinks } from '../../src/actors/transports/redis-link.ts';
 import { promisified, hostWrite, refusal } from '../contract/row-store-contract.ts';
 import { watchMemory } from '../../src/actors/storage/redis/memory-watch.ts';
 import type { RedisPool } from '../../src/actors/storage/redis/pool.ts';
 import { createVirtualClock } from '../../src/streams/time/virtual-clock.ts';
 import { startCluster } from '../support/redis-cluster.ts';
 import { startSentinels } from '../../scenarios/engine/live/redis-sentinel.ts';
-import { type RedisDeployment, startRedis } from '../../scenarios/engine/live/redis-server.ts';
+import { askRedis, type RedisDeployment, startRedis } from '../../scenarios/engine/live/redis-server.ts';
 import { openStore, type StoreOverRedis } from '../support/redis-stores.ts';
 import { makeCertificate } from '../support/redis-tls.ts';
 import { withDocumentedUser } from '../support/redis-user.ts';
@@ -32,6 +39,11 @@ const connect = async (url: string, isAway?: 'away') => {
   opened.push(store);
   return { ...store, ...promisified(store.store), pool: store.primary };
 };
+async function reasonAt(url: string) {
+  const { pool } = await connect(url, 'away');
+  await until('a refusal', () => pool.reason !== '');
+  return pool.reason;
+}
 /** Returns the error message of a call that must fail. */
 const failure = (call: Promise<unknown>): Promise<string> =>
   call.then(
@@ -190,6 +202,69 @@ test('Redis refuses nothing to the documented user, with Sentinels and in a Clus
     assert.is(await server.cli('acl', 'log').catch(() => ''), '');
 });
 
+test('a URL with the scheme of another kind of server names the right one', async () => {
+  const { url } = keep(await startRedis());
+  assert.match(await reasonAt(`${url.replace('redis:', 'redis+sentinel:')}/main`), 'no Sentinel; write redis://');
+  assert.match(await reasonAt(url.replace('redis:', 'redis+cluster:')), 'no node of a Redis Cluster; write redis://');
+  const sentinel = /\/\/([^,/]+)/.exec(keep(await startSentinels()).url)?.[1];
+  assert.match(await reasonAt(`redis://${sentinel}`), 'is a Sentinel; write redis+sentinel://');
+  const replica = keep(await startCluster()).servers[3];
+  assert.match(await reasonAt(`redis://127.0.0.1:${replica?.port}`), 'write redis+cluster://');
+});
+
+test('the documented user of the Sentinels finds the primary and a replica, and hears of a failover', async () => {
+  const all = keep(await startSentinels());
+  const rights =
+    /-p 26379 acl setuser (.+)/.exec(readFileSync('docs/redis.md', 'utf8'))?.[1]?.replaceAll("'", '') ?? '';
+  const ports = [...all.url.matchAll(/:(\d+)/g)].map(([, port]) => Number(port));
+  for (const port of ports) await askRedis(port, [], ['acl', 'setuser', ...rights.split(' ')]);
+  const url = `${all.url}?sentinel_username=vedette&sentinel_password=PASSWORD`;
+  const links = createRedisLinks(parseStorageUrl(url) as RedisStorage);
+  for (const role of ['primary', 'replica'] as const) {
+    let link: RedisLink | undefined;
+    await new Promise<void>((opened, ended) => (link = links(role, 'test', { opened, ended })));
+    if (role === 'primary')
+      await until('a subscription', async () => / sub=1 /.test(await askRedis(ports[0] ?? 0, [], ['client', 'list'])));
+    link?.close();
+  }
+  for (const port of ports) assert.is(await askRedis(port, [], ['acl', 'log']), '');
+});
+
+test('a proxy that chooses by name gets the name of the host, or that of the option', async () => {
+  const { query } = makeCertificate();
+  const [cert, key] = ['cert', 'key'].map((name) => readFileSync(new URLSearchParams(query).get(name) ?? ''));
+  const names: string[] = [];
+  const proxy = createTlsServer({ cert, key, SNICallback: (name, done) => done(new Error(`${names.push(name)}`)) });
+  await once(proxy.listen(0, 'localhost'), 'listening');
+  proxy.unref();
+  const address = `localhost:${(proxy.address() as AddressInfo).port}`;
+  for (const [url, name] of [
+    [`rediss://${address}?${query}`, 'localhost'],
+    [`rediss+cluster://${address}?${query}&servername=cluster.example`, 'cluster.example'],
+    [`rediss+sentinel://${address}/main?${query}&servername=sentinel.example`, 'sentinel.example'],
+  ] as const) {
+    await reasonAt(url);
+    assert.ok(names.includes(name), name);
+  }
+});
+
+test('a command may take longer than the timeout to arrive', async () => {
+  const { server } = keep(await startRedis());
+  const slow = createServer((socket) => {
+    const behind = createConnection(server.port, '127.0.0.1');
+    // About 2 MB a second.
+    const throttle = new Transform({
+      transform: (bytes, _, done) => void setTimeout(done, bytes.length / 2_000, null, bytes),
+    });
+    pipeline(socket, throttle, behind, socket, () => {});
+  });
+  await once(slow.listen(0, '127.0.0.1'), 'listening');
+  slow.unref();
+  const { pool } = await connect(`redis://127.0.0.1:${(slow.address() as AddressInfo).port}`);
+  const long = redisCommand('set', 'long', 'long', new Uint8Array(6_000_000));
+  assert.is(await new Promise((resolve) => (pool as RedisPool).send(long, resolve)), null);
+});
+
 test('TLS works, also with a client certificate', async () => {
   const { args, query } = makeCertificate();
   const { url } = keep(await startRedis(...args));
@@ -213,8 +288,11 @@ test('with Sentinels that have TLS and their own password, the new primary is fo
   assert.is(pool.reason, '');
   const wrong = await connect(`${url}&sentinel_password=hunter4`, 'away');
   await until('a refusal', () => wrong.pool.reason !== '');
-  assert.match(wrong.pool.reason, /WRONGPASS|NOAUTH/);
+  assert.match(wrong.pool.reason, /^the Sentinels refuse the login.*sentinel_password/);
   assert.not.match(wrong.pool.reason, /hunter/);
+  assert.match(await reasonAt(url), /^the Sentinels refuse the login.*sentinel_password/);
+  const forSentinelsOnly = `${url.replace(':hunter2@', '')}&sentinel_password=hunter3`;
+  assert.match(await reasonAt(forSentinelsOnly), /^the server refuses the login/);
 });
 
 test('a Redis Cluster works over TLS', async () => {

@@ -1,4 +1,4 @@
-// A Redis server for tests, scenarios and `vedette up`. It can be killed, frozen and restarted on the same port. It needs redis-server and redis-cli 7.0
+// A Redis server for tests, scenarios and `vedette up`. It can be killed, frozen and restarted on the same port. It needs redis-server and redis-cli 6.2
 // or newer, so test files that use it have the line `// needs: redis-server`.
 import { type ChildProcess, type ChildProcessByStdio, execFile, spawn, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync } from 'node:fs';
@@ -13,17 +13,23 @@ const run = promisify(execFile);
 const SHELL = '/bin/sh';
 /** The shell becomes the server. It leaves a watcher behind, which kills their process group when the pipe from this process closes. */
 const WATCHED = 'exec 3<&0; (read -r _ <&3; kill -s KILL -- "-$$") >/dev/null 2>&1 & exec "$@"';
-export const HOW_TO_INSTALL = 'install it (apt install redis-server, or brew install redis; on Windows, use WSL)';
+export const HOW_TO_INSTALL =
+  'install version 6.2 or newer (apt install redis-server on Debian 12 or Ubuntu 24.04 and later, or brew install redis; on Windows, use WSL)';
 /** With these options, a server keeps its data when it restarts. */
 export const KEEPS_DATA = ['--appendonly', 'yes', '--appendfsync', 'no'];
 
 let found: string | undefined;
 
-/** Returns the program of the installed server, or undefined. */
+function isNewEnough(name: string): boolean {
+  const [, major, minor] = / v=(\d+)\.(\d+)/.exec(`${spawnSync(name, ['--version']).stdout}`) ?? [];
+  return Number(major) > 6 || (Number(major) === 6 && Number(minor) >= 2);
+}
+
+/** Returns the program of the installed server, or undefined if there is none, or it is too old. */
 export function findRedis(): string | undefined {
   const chosen = process.env['VEDETTE_REDIS_SERVER'];
   const names = chosen === undefined ? ['redis-server', 'valkey-server'] : [chosen];
-  found ??= names.find((name) => spawnSync(name, ['--version']).status === 0);
+  found ??= names.find(isNewEnough);
   return found;
 }
 

@@ -1,6 +1,7 @@
 // Implements RedisLink with ioredis. Most of its automatic error handling is turned off. Otherwise it would queue commands without a
 // limit, repeat commands that may have been carried out, and write to a primary that was replaced.
 import { once } from 'node:events';
+import { isIP } from 'node:net';
 import { Cluster, Command, Redis, type RedisOptions } from 'ioredis';
 import { describeError, invalidArgument } from '../../core/base/errors.ts';
 import type { RedisStorage } from '../../core/base/net/storage-url.ts';
@@ -14,9 +15,14 @@ import type {
   RedisRole,
 } from '../storage/redis/link.ts';
 import { readPemFile } from '../base/stores/user-file.ts';
+import { NO_NODE, plain, reasonOf, schemeOf } from './redis-reasons.ts';
 
 /** The timeout that detects a frozen or unreachable server. */
 const SILENCE_MS = 2_000;
+/** A server cannot answer before a whole command has arrived. So the timeout grows with the longest one, as for a link of 8 Mbit/s. */
+const UPLOAD_BYTES_PER_MS = 1_000;
+const LONG_COMMAND_BYTES = 1 << 20;
+const NEEDED_VERSION = 'vedette needs Redis 6.2 or newer, or Valkey';
 const SLOTS_REFRESH_MS = 5_000;
 
 /** A pre-encoded command. ioredis sees only the key, which it needs to find the slot, so errors that quote the command stay short. */
@@ -82,13 +88,21 @@ function readCertificates(storage: RedisStorage): Certificates {
   return certificates;
 }
 
+/** A proxy may choose the server by this name. Behind Sentinels and in a Cluster, each server has its own, so only the option sets one. */
+function serverNameOf({ servername, mode, addresses }: RedisStorage): { servername?: string } {
+  if (servername !== '') return { servername };
+  const { host } = splitAddress(addresses[0] ?? '');
+  return mode === 'single' && isIP(host) === 0 ? { servername: host } : {};
+}
+
 function connect(storage: RedisStorage, certificates: Certificates, role: RedisRole, name: string): Redis | Cluster {
   const { mode, master, tls, username, password, sentinelUsername, sentinelPassword } = storage;
   const servers = storage.addresses.map(splitAddress);
+  const tlsOptions = { ...serverNameOf(storage), ...certificates };
   const options = {
     ...(username === '' ? {} : { username }),
     ...(password.reveal() === '' ? {} : { password: password.reveal() }),
-    ...(tls ? { tls: certificates } : {}),
+    ...(tls ? { tls: tlsOptions } : {}),
     connectionName: name,
     protocol: 2,
     maintNotifications: 'disabled',
@@ -106,6 +120,8 @@ function connect(storage: RedisStorage, certificates: Certificates, role: RedisR
     return new Cluster(servers, {
       redisOptions,
       enableOfflineQueue: false,
+      // The check would close the connection without a reason while a slot has no primary.
+      enableReadyCheck: false,
       maxRedirections: 3,
       scaleReads: role === 'replica' ? 'slave' : 'master',
       clusterRetryStrategy: () => null,
@@ -127,7 +143,7 @@ function connect(storage: RedisStorage, certificates: Certificates, role: RedisR
     sentinelCommandTimeout: SILENCE_MS,
     ...(sentinelUsername === '' ? {} : { sentinelUsername }),
     ...(sentinelPassword.reveal() === '' ? {} : { sentinelPassword: sentinelPassword.reveal() }),
-    ...(tls ? { enableTLSForSentinelMode: true, sentinelTLS: certificates } : {}),
+    ...(tls ? { enableTLSForSentinelMode: true, sentinelTLS: tlsOptions } : {}),
   });
 }
 
@@ -157,9 +173,20 @@ function openLink(client: Redis | Cluster, storage: RedisStorage, role: RedisRol
   client.once('ready', () => {
     checkServer(client, storage, role).then(() => isOver || events.opened(), fail);
   });
+  const uploading = new Set<RedisCommand>();
+  const fitTimeout = (): void => {
+    const longest = Math.max(0, ...Array.from(uploading, ({ bytes }) => bytes.length));
+    for (const { options } of client instanceof Cluster ? client.nodes() : [client])
+      options.socketTimeout = SILENCE_MS + longest / UPLOAD_BYTES_PER_MS;
+  };
   return {
     send(command, done) {
+      if (command.bytes.length > LONG_COMMAND_BYTES) {
+        uploading.add(command);
+        fitTimeout();
+      }
       const answered: ReplyCallback = (error, reply) => {
+        if (uploading.delete(command)) fitTimeout();
         if (error === null) return done(null, reply);
         const message = plain(error.message);
         const isUnserved = storage.mode === 'cluster' && NO_NODE.test(error.message);
@@ -174,35 +201,31 @@ function openLink(client: Redis | Cluster, storage: RedisStorage, role: RedisRol
   };
 }
 
-/** Rewrites the messages of ioredis that mention its options, which users cannot change. */
-const plain = (message: string): string =>
-  message
-    .replace(/^(?:Socket timeout|timeout$|connect ETIMEDOUT).*/, 'the server does not answer')
-    .replace(/^(?:Connection is closed|Stream isn't writeable).*/, 'the connection was closed');
-
-/** Errors of ioredis that say that no node could be reached, but not why. */
-const NO_NODE = /^Too many Cluster redirections|^Connection is closed/;
-
 /** Checks that the server responds (it refuses a ping while it loads its data), has the database, and has the right role. */
-async function checkServer(client: Redis | Cluster, { mode, db }: RedisStorage, role: RedisRole): Promise<void> {
+async function checkServer(client: Redis | Cluster, storage: RedisStorage, role: RedisRole): Promise<void> {
+  const { mode, db } = storage;
   await client.ping();
+  const refusal = await tryEmptyWrite(client, storage);
+  if (refusal.startsWith('ERR syntax error')) throw new Error(`the server is too old; ${NEEDED_VERSION}`);
   if (mode === 'cluster') return;
+  if (refusal.startsWith('ERR unknown command'))
+    throw new Error(`the server is a Sentinel; write ${schemeOf(storage, '+sentinel')}host:port/master-name`);
+  if (refusal.startsWith('MOVED '))
+    throw new Error(`the server is a node of a Redis Cluster; write ${schemeOf(storage, '+cluster')}`);
+  if (refusal.startsWith('READONLY ') !== (role === 'replica'))
+    throw new Error(role === 'primary' ? 'the server is a read-only replica' : 'the server is not a replica');
   // The option `db` of ioredis would stay in database 0 after an error.
   if (db !== 0)
     await client.call('SELECT', db).catch((error: unknown) => {
       throw new Error(`cannot select database ${db}: ${describeError(error)}`);
     });
-  const [actual] = (await client.call('ROLE')) as [string];
-  if ((actual === 'master') !== (role === 'primary'))
-    throw new Error(role === 'primary' ? 'the server is a read-only replica' : 'the server is not a replica');
 }
 
-/** Extracts the cause from the general errors of the Sentinel and Cluster clients. */
-function reasonOf(error: Error & { readonly lastNodeError?: Error }, { master }: RedisStorage): string {
-  const { message } = error.lastNodeError ?? error;
-  const sentinels = /^All sentinels are unreachable[^.]*\.(?: Last error: (.*))?$/.exec(message);
-  if (sentinels === null) return plain(message);
-  const [, last] = sentinels;
-  if (last?.includes('No such master') === true) return `the Sentinels do not know a primary named ${master}`;
-  return last === undefined ? `the Sentinels do not know a replica of ${master}` : plain(last);
-}
+let emptyWrites = 0;
+
+/**
+ * Returns the server's refusal, or ''. Managed servers withhold ROLE and INFO, so this uses the newest command that rows need. With XX, it
+ * changes nothing. The key differs each time, so that one frozen node of a Cluster cannot block every attempt.
+ */
+const tryEmptyWrite = (client: Redis | Cluster, { prefix }: RedisStorage): Promise<string> =>
+  client.zadd(`${prefix}probe:${emptyWrites++}`, 'XX', 'GT', 0, '').then(() => '', describeError);

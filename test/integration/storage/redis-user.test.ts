@@ -1,6 +1,8 @@
 // level: slow
 // The user and the database of a real Redis.
 // needs: redis-server
+import { once } from 'node:events';
+import { type AddressInfo, createServer } from 'node:net';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { type RedisDeployment, startRedis } from '../../../scenarios/engine/live/redis-server.ts';
@@ -56,6 +58,34 @@ test('a user without INFO gets one warning, and no alarm', async () => {
   assert.is(warnings.length, 1);
   assert.match(warnings[0] ?? '', /\+info/);
   assert.not.ok(states.includes('degraded'));
+});
+
+test('rows reach a server that withholds the commands for administrators', async () => {
+  for (const withheld of ['-@dangerous', '-@admin']) {
+    await redis.servers[0]?.cli('flushall');
+    await redis.servers[0]?.cli('acl', 'setuser', 'app', 'reset', 'on', '>hunter2', '~*', '+@all', withheld);
+    assert.equal(await (await connect(redis.url.replace('//', '//app:hunter2@'))).write(), []);
+  }
+  const managed = await startRedis(...['role', 'info', 'client'].flatMap((name) => ['--rename-command', name, '']));
+  stops.push(() => void managed.stop());
+  assert.equal(await (await connect(managed.url)).write(), []);
+  assert.not.match(await managed.server.cli('keys', '*'), 'probe');
+});
+
+test('a server that is too old is refused with the version that is needed', async () => {
+  // Redis 6.0 answers like this.
+  const old = createServer((socket) =>
+    socket.on('data', (bytes) => {
+      for (const [, name] of `${bytes}`.matchAll(/\*\d+\r\n\$\d+\r\n(\w+)/g))
+        socket.write(name === 'zadd' ? '-ERR syntax error\r\n' : '+OK\r\n');
+    }),
+  );
+  await once(old.listen(0, '127.0.0.1'), 'listening');
+  stops.push(() => old.close());
+  const { primary, states } = await connect(`redis://127.0.0.1:${(old.address() as AddressInfo).port}`, 'away');
+  await until('the first attempt', () => primary.state !== 'connecting');
+  assert.match(primary.reason, /too old.* 6\.2 or newer/);
+  assert.not.ok(states.includes('ready'));
 });
 
 test('a database that cannot be selected is an error, and nothing is written to another one', async () => {

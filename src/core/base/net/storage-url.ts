@@ -8,6 +8,7 @@
 //   ?ttl=15m&prefix=monitor:&read=local                         options, with their defaults
 //   &sentinel_username=…&sentinel_password=…                    with redis+sentinel://, if the Sentinels want a login
 //   &ca=FILE&cert=FILE&key=FILE                                 with rediss…://, in PEM format
+//   &servername=NAME                                            with rediss…://, if it is not the host's name
 //
 // Error messages never contain a password: they quote only parts of the URL that have none.
 import { didYouMean, nearest } from '../text/did-you-mean.ts';
@@ -40,6 +41,8 @@ export interface RedisStorage {
   readonly ca: string;
   readonly cert: string;
   readonly key: string;
+  /** The name that TLS sends, and that the certificates of all servers must have; '' for the host's name. */
+  readonly servername: string;
 }
 
 export type Storage = { readonly kind: 'embedded' } | RedisStorage;
@@ -72,6 +75,7 @@ const OPTIONS = {
   ca: '',
   cert: '',
   key: '',
+  servername: '',
 } as const;
 type Option = keyof typeof OPTIONS;
 
@@ -171,7 +175,7 @@ function parseUser(text: string): Pick<RedisStorage, 'username' | 'password'> {
 
 type Options = Pick<
   RedisStorage,
-  'ttlMs' | 'prefix' | 'read' | 'sentinelUsername' | 'sentinelPassword' | 'ca' | 'cert' | 'key'
+  'ttlMs' | 'prefix' | 'read' | 'sentinelUsername' | 'sentinelPassword' | 'ca' | 'cert' | 'key' | 'servername'
 >;
 
 function parseOptions(query: string, scheme: string): Options {
@@ -197,7 +201,11 @@ function parseOptions(query: string, scheme: string): Options {
     throw wrong(`the option read must be local or redis, not ${JSON.stringify(read)}`);
   const [ca, cert, key] = [option('ca'), option('cert'), option('key')];
   if ((cert === '') !== (key === '')) throw wrong('the options cert and key belong together: give both');
+  const servername = option('servername');
+  if (!/^(?:[\w.-]{0,252}[a-z][\w-]{0,62})?$/i.test(servername))
+    throw wrong(`the option servername must be a name such as redis.example.com, not ${quote(servername)}`);
   return {
+    servername,
     ttlMs,
     prefix,
     read,
@@ -209,7 +217,7 @@ function parseOptions(query: string, scheme: string): Options {
   };
 }
 
-const TLS_OPTIONS: ReadonlySet<string> = new Set(['ca', 'cert', 'key']);
+const TLS_OPTIONS: ReadonlySet<string> = new Set(['ca', 'cert', 'key', 'servername']);
 
 function unknownOption(name: string, before: ReadonlyMap<string, string>): string {
   if (before.has('sentinel_password')) return 'unknown option after sentinel_password; write & in a password as %26';
