@@ -12,10 +12,10 @@ import type { SessionSpread } from '../storage/ingest/session-spread.ts';
 import type { LostDisks } from '../cluster/control/lost-disks.ts';
 
 export interface PeerInboxPorts {
-  readonly peers: Pick<Peers, 'opened' | 'closed' | 'views'>;
+  readonly peers: Pick<Peers, 'opened' | 'closed' | 'moved' | 'views'>;
   readonly messages: PeerMessages;
   readonly raft: Pick<RaftGroups, 'peerOpened' | 'peerClosed'>;
-  readonly control: Pick<ControlGroup, 'noteHello'>;
+  readonly control: Pick<ControlGroup, 'noteHello' | 'forgetHello' | 'raft'>;
   readonly ingest: Pick<Ingest, 'warnOfDuplicates'>;
   readonly leads: Pick<ShardLeaders, 'receive' | 'opened' | 'lost'>;
   readonly lostDisks: Pick<LostDisks, 'receive' | 'opened' | 'lost'>;
@@ -39,7 +39,12 @@ export function openPeerInbox(ports: PeerInboxPorts): { stop(): void } {
       const peerView = peers.views.find((view) => view.id === peer);
       if (peerView !== undefined) control.noteHello(peerView);
     }),
+    consume(peers.moved, ({ broker: id, incarnation, grpcAddress, httpAddress, zone }) => {
+      // Only the leader decides, so that the brokers never accept both addresses for long.
+      if (control.raft.status.serving) control.noteHello({ id, incarnation, grpcAddress, httpAddress, zone });
+    }),
     consume(peers.closed, (peer) => {
+      control.forgetHello(peer);
       raft.peerClosed(peer);
       leads.lost(peer);
       lostDisks.lost(peer);

@@ -48,6 +48,8 @@ export interface ControlGroup {
   readonly cluster: Observable<ClusterId | null> & { readonly value: ClusterId | null };
   /** Notes what a broker has said about itself in its hello, the first message of a connection. If this broker leads, it proposes changes. */
   noteHello(facts: BrokerFacts): void;
+  /** Call it when the connection has closed. The broker may return at another address, and a later leader must not propose the old one. */
+  forgetHello(id: BrokerId): void;
   /** Proposes an entry. Works only on the leader. */
   propose(entry: Uint8Array, timeoutMs: Millis, done: (outcome: RpcOutcome) => void): void;
   /** Asks for the index that a replica must have applied to include everything acknowledged before. */
@@ -137,9 +139,7 @@ export function createControlGroup(ports: ControlGroupPorts): ControlGroup {
   function nextChange(): ControlChange | null {
     const { members, shards, replicas } = founding;
     if (state.cluster === null) {
-      const brokerIds = Object.keys(members).sort();
-      const grpcAddresses = brokerIds.map((id) => members[id] ?? '');
-      const founded = { clusterId: ports.newClusterId(), shards, replicas, brokerIds, grpcAddresses };
+      const founded = { clusterId: ports.newClusterId(), shards, replicas, ...foundersOf(members) };
       return { founded, features: [...features.atFounding()] };
     }
     for (const facts of latestFacts.values()) {
@@ -187,6 +187,7 @@ export function createControlGroup(ports: ControlGroupPorts): ControlGroup {
       latestFacts.set(facts.id, facts);
       proposeNext();
     },
+    forgetHello: (id) => void latestFacts.delete(id),
     propose(entry, timeoutMs, done) {
       if (!isControlEntry(entry))
         return clock.defer(() => done(notDone('INVALID_ARGUMENT', 'this is not an entry of the control group')));
@@ -211,6 +212,11 @@ export function createControlGroup(ports: ControlGroupPorts): ControlGroup {
       applied.complete();
     },
   };
+}
+
+function foundersOf(members: Readonly<Record<string, string>>): { brokerIds: string[]; grpcAddresses: string[] } {
+  const brokerIds = Object.keys(members).sort();
+  return { brokerIds, grpcAddresses: brokerIds.map((id) => members[id] ?? '') };
 }
 
 interface Members {

@@ -21,7 +21,7 @@ import {
 } from '../../../streams/envelope.ts';
 import type { Timer } from '../../../streams/time/clock.ts';
 import { type ChorePorts, repeatChore } from './chores.ts';
-import { type RefusalReason, refusalFor, PEER_PROTOCOL } from './handshake.ts';
+import { MOVING, type RefusalReason, refusalFor, PEER_PROTOCOL } from './handshake.ts';
 import { createOutbox } from './outbox.ts';
 import type { Peers, PeersPorts } from './peers.ts';
 import { createPeerLink, type PeerLink } from './peer-link.ts';
@@ -42,6 +42,7 @@ export function createPeers(ports: PeersPorts): Peers {
   const messages = new Subject<{ readonly from: BrokerId; readonly message: PeerMessage }>();
   const opened = new Subject<BrokerId>();
   const closed = new Subject<BrokerId>();
+  const moved = new Subject<PeerHello>();
   const changes = new Subject<void>();
   const links = new Map<BrokerId, PeerLink>();
   const refusals = createRefusals(self, () => links.size, warn);
@@ -74,22 +75,19 @@ export function createPeers(ports: PeersPorts): Peers {
 
   /** Accepts a stream that another broker opened. Returns null if that broker only asked to be dialled (peer-link.ts). */
   function welcome(stream: PeerStream, greeting: PeerHello): PeerLink | null {
-    const link = links.get(greeting.broker) ?? addMember(greeting);
-    return link.welcome(stream, greeting) ? link : null;
-  }
-
-  /** Adds a member from a newer member list than the one that this broker has. */
-  function addMember({ broker, grpcAddress }: PeerHello): PeerLink {
-    members = new Map([...members, [broker, grpcAddress]]);
-    const link = createLink(broker, grpcAddress);
-    links.set(broker, link);
-    return link;
+    const { broker, grpcAddress } = greeting;
+    // The handshake accepts a new member, or a new address, only from a newer member list than the one that this broker has.
+    const known = members.get(broker);
+    if (known !== grpcAddress && known !== '') setMembers(new Map([...members, [broker, grpcAddress]]));
+    const link = links.get(broker);
+    return link?.welcome(stream, greeting) === true ? link : null;
   }
 
   function refusalForCaller(greeting: PeerHello): RefusalReason | null {
     const link = links.get(greeting.broker);
     const mine = helloTo(greeting.broker, ports);
     const refusalReason = refusalFor(greeting, { mine, members, dialled: null, connected: link?.connected() ?? null });
+    if (refusalReason?.code === MOVING && link?.view().state === 'down') moved.next(greeting);
     if (refusalReason !== null || link !== undefined || links.size < brokersMax) return refusalReason;
     return { code: 'RESOURCE_EXHAUSTED', reason: `${self} already has links to ${links.size} brokers` };
   }
@@ -101,13 +99,14 @@ export function createPeers(ports: PeersPorts): Peers {
     changes.next();
   }
 
-  /** Ends the link to a broker that is no longer a member, and tells it so. */
+  /** Ends the link to a broker that has moved, or is no longer a member. The latter is told so. */
   function unlink(link: PeerLink): void {
     const { id } = link;
     links.delete(id);
     refusals.forget(id);
     const wasOpen = link.isOpen();
-    link.send({ kind: 'refusal', code: 'NOT_FOUND', reason: `${id} is no longer a member of the cluster` });
+    if (!members.has(id))
+      link.send({ kind: 'refusal', code: 'NOT_FOUND', reason: `${id} is no longer a member of the cluster` });
     link.end();
     if (wasOpen) closed.next(id);
   }
@@ -153,6 +152,7 @@ export function createPeers(ports: PeersPorts): Peers {
     messages,
     opened,
     closed,
+    moved,
     changes,
     setMembers,
     repeatHello() {

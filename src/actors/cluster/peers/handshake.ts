@@ -24,6 +24,9 @@ export interface HelloContext {
 /** The codes of refusals that may be temporary. They count only after some time (refusals.ts). */
 export const TEMPORARY_CODES: ReadonlySet<ErrorCode> = new Set(['UNAVAILABLE', 'NOT_FOUND', 'RESOURCE_EXHAUSTED']);
 
+/** The code of the refusal of a member that has a new address. It waits until the control group has agreed on that. */
+export const MOVING: ErrorCode = 'ABORTED';
+
 /** The reason to refuse the hello, or null. */
 export function refusalFor(
   hello: PeerHello,
@@ -66,12 +69,17 @@ export function refusalFor(
   if (hello.founding !== mine.founding && !inCluster)
     return refuse(`${hello.broker} and ${self} were started with different --peers, --shards or --replicas`);
   const agreedAddress = members.get(hello.broker) ?? '';
-  if (agreedAddress !== '' && agreedAddress !== hello.grpcAddress)
+  if (agreedAddress === '' || agreedAddress === hello.grpcAddress || knowsBetter) return outdatedRefusal(hello, mine);
+  const elsewhere = `${self} knows ${hello.broker} at ${agreedAddress}, not at ${hello.grpcAddress}`;
+  if (!inCluster)
     return refuse(
-      `${self} knows ${hello.broker} at ${agreedAddress}, not at ${hello.grpcAddress}: is its data directory a copy?`,
+      `${elsewhere}. Without its data, run "vedette cluster remove ${hello.broker}", and then start it with an empty directory and --join`,
       'ALREADY_EXISTS',
     );
-  return outdatedRefusal(hello, mine);
+  return refuse(
+    `${elsewhere}. The new address counts when the old one is down, and the other brokers have a majority. If they have none, correct their --peers`,
+    MOVING,
+  );
 }
 
 /** The reason to refuse a broker that cannot read the formats of the cluster, or null. */

@@ -38,6 +38,8 @@ export interface Peers {
   readonly opened: Subject<BrokerId>;
   /** Emits when the stream to a broker has ended. */
   readonly closed: Subject<BrokerId>;
+  /** Emits the hello of a member that calls from a new address, while it is down at the known one. */
+  readonly moved: Subject<PeerHello>;
   /** Emits when `views` may have changed. */
   readonly changes: Subject<void>;
   /** The number of Raft messages and requests that were dropped because the send queue was full (outbox.ts). */

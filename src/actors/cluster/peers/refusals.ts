@@ -4,12 +4,12 @@
 // Invariants
 //   1. A broker stops if more than half of the others refuse it, and it was never connected to a majority. If it once was, it continues,
 //      because then the others are wrong. A peer takes its welcome back by saying that this broker is not a member.
-//   2. Refusals that may be temporary count only after some time.
+//   2. Refusals that may be temporary count only after some time. Those of a broker's new address never count.
 //   3. A broker was removed, and stops, if more than half of the others keep saying that it is not a member.
 import { type ErrorCode, failedPrecondition, VedetteError } from '../../../core/base/errors.ts';
 import type { BrokerId, Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
-import { type RefusalReason, TEMPORARY_CODES } from './handshake.ts';
+import { MOVING, type RefusalReason, TEMPORARY_CODES } from './handshake.ts';
 
 export interface Refusals {
   /** @returns why this broker must stop, or null. */
@@ -46,7 +46,7 @@ export function createRefusals(self: BrokerId, others: () => number, warn: (mess
   const isMajority = (count: number) => count * 2 > others();
 
   const counts = ({ code, since, latest }: Refusal): boolean =>
-    !TEMPORARY_CODES.has(code) || latest - since >= limits.peers.refusalTimeoutMs;
+    code !== MOVING && (!TEMPORARY_CODES.has(code) || latest - since >= limits.peers.refusalTimeoutMs);
 
   return {
     refused(peer, { code, reason }, at) {

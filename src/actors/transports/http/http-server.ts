@@ -82,11 +82,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
       response.writeHead(303, { Location: `${basePath}/login${url.search}#${loginProblemOf(refusal)}` }).end();
       return;
     }
-    if (url === null)
-      throw invalidArgument(
-        'path',
-        'the request has no valid path; it must begin with one slash, and have no ".." or backslash',
-      );
+    if (url === null) throw invalidArgument('path', pathProblemOf(request));
     const method = request.method === 'HEAD' ? 'GET' : (request.method ?? 'GET');
     for (const { route, match } of patterns) {
       const params = route.method === method ? match(url.pathname) : null;
@@ -231,6 +227,11 @@ function loginProblem({ headers }: IncomingMessage, error: unknown): string {
  * reach another route here.
  */
 const AMBIGUOUS_PATH = /^\/\/|^[^?]*(?:\\|\/(?:\.|%2e){2}(?:[/?#]|$))/i;
+
+const pathProblemOf = ({ url = '' }: IncomingMessage): string =>
+  url.startsWith('//')
+    ? 'the path of the request begins with two slashes; if a proxy has added one, remove the slash from the end of its target, as in "proxy_pass http://127.0.0.1:8080;"'
+    : 'the request has no valid path; it must begin with one slash, and have no ".." or backslash';
 
 /** The URL of a request, without the base path. Null if the request has no valid path. @throws VedetteError INVALID_ARGUMENT */
 function requestUrl(request: IncomingMessage, basePath: string): URL | null {

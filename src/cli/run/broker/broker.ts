@@ -33,7 +33,8 @@ import { reduce } from '../../../core/data/compute/reduce.ts';
 import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
 import type { ClusterId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
-import { localAddress } from '../../../core/base/text/units.ts';
+import { isLoopback } from '../../../core/base/net/loopback.ts';
+import { localAddress, splitAddress } from '../../../core/base/text/units.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
 import { createInspector, type Inspector } from '../../../streams/charts/inspector.ts';
 import { createRandom, type Random } from '../../../streams/random.ts';
@@ -115,7 +116,7 @@ async function runBroker(values: Values): Promise<number> {
   const start = await settings.chooseMode();
   const checkIdentity = ({ memberList, cluster: currentCluster }: Identity): void => {
     const registered = memberList.members[id];
-    if (registered !== self.grpc) {
+    if (registered === undefined || !mayMove(registered, self.grpc)) {
       const flag = values.optional('advertise') === undefined ? 'grpc' : 'advertise';
       throw invalidArgument(flag, `--${flag} is ${self.grpc}, but the cluster knows ${id} at ${registered}`);
     }
@@ -229,6 +230,11 @@ async function runBroker(values: Values): Promise<number> {
   await threads.close();
   return 0;
 }
+
+const isLocal = (address: string): boolean => isLoopback(splitAddress(address).host);
+
+/** A forgotten flag must not move a broker to an address that the others cannot reach. */
+const mayMove = (from: string, to: string): boolean => isLocal(from) || !isLocal(to);
 
 const historyOpener =
   (settings: Settings, disk: Disk, clock: Clock, engine: ReturnType<typeof openEngine>) => (retention: Retention) =>

@@ -278,7 +278,7 @@ test('if a second process uses a copy of the data directory, the connected one s
   network.clock.advance(limits.peers.suspectAfterMs);
   assert.match(
     call('third', { grpcAddress: 'elsewhere' }).heard.join(),
-    /^ALREADY_EXISTS: b knows a at a, not at elsewhere: is its data directory a copy\?/,
+    /^ALREADY_EXISTS: b knows a at a, not at elsewhere. Without its data, run "vedette cluster remove a"/,
   );
 });
 
