@@ -38,9 +38,11 @@ test('a weekly silence follows the clocks of its zone into summer time, and out 
   ]);
 });
 
-test('a time that the clocks skip is left out, and one that they show twice counts twice', () => {
+test('a time that the clocks skip follows at once, and one that they show twice counts twice', () => {
   const short = weekly('sun', '02:15', '02:45');
-  assert.equal(windows(short, '03-23', 1), ['04-05 00:15 to 04-05 00:45']);
+  assert.equal(windows(short, '03-23', 2), ['03-29 01:00 to 03-29 01:30', '04-05 00:15 to 04-05 00:45']);
+  assert.equal(windows(weekly('sun', '02:00', '03:00'), '03-23', 1), ['03-29 01:00 to 03-29 02:00']);
+  assert.equal(windows(weekly('sat', '23:00', '02:30'), '03-23', 1), ['03-28 22:00 to 03-29 01:30']);
   assert.equal(windows(short, '10-24', 2), ['10-25 00:15 to 10-25 00:45', '10-25 01:15 to 10-25 01:45']);
 });
 

@@ -1,7 +1,8 @@
 // `vedette alerts silence`, `silences` and `unsilence`.
 import type { Json } from '../../../actors/base/api/table/json.ts';
 import { NO_END } from '../../../core/alerts/send/silence.ts';
-import { parseWeekly, type Weekly } from '../../../core/alerts/send/weekly.ts';
+import { lacksOffset, momentIn, wallAt } from '../../../core/alerts/on-call/wall-clock.ts';
+import { checkZone, parseWeekly, type Weekly } from '../../../core/alerts/send/weekly.ts';
 import { invalidArgument } from '../../../core/base/errors.ts';
 import { labelsFrom } from '../../../core/data/model/names.ts';
 import { durationOf } from '../../../core/base/text/units.ts';
@@ -13,6 +14,7 @@ import { cell, table } from '../../common/print/table.ts';
 import { timeOf } from '../../common/time-range.ts';
 import { matchingText } from '../../../actors/features/provisioning/matching.ts';
 import { print, printAnswer, timeText } from '../../common/print/output.ts';
+import { localZone } from './drill.ts';
 
 export const silenceFlags: Flags = {
   for: { value: 'DURATION', help: 'silence: duration; by default 1h, and no end with --weekly' },
@@ -37,7 +39,7 @@ export const silenceFlags: Flags = {
   zone: {
     value: 'NAME',
     variable: 'VEDETTE_SILENCE_ZONE',
-    help: 'silence, drill: the time zone of --weekly or --at, such as Europe/Berlin; by default that of this host',
+    help: 'silence, drill: the time zone of --weekly, --from, --until and --at, such as Europe/Berlin; by default that of this host',
   },
   why: { value: 'TEXT', help: 'silence: a note for others' },
 };
@@ -68,14 +70,12 @@ function checkWords(values: Values, words: readonly string[]): void {
     );
 }
 
-/** A time without a zone is in the zone of this host, which a broker does not know. */
-function timeFlag(values: Values, name: 'from' | 'until'): number | undefined {
+function timeFlag(values: Values, name: 'from' | 'until', zone: string): number | undefined {
   const text = values.optional(name);
   if (text === undefined) return undefined;
   const inMs = durationOf(text);
-  // JavaScript reads a date without a time as UTC.
-  const full = /^\d{4}-\d\d-\d\d$/.test(text) ? `${text}T00:00` : text;
-  const time = inMs !== null ? Date.now() + inMs : timeOf(full);
+  if (inMs !== null) return Date.now() + inMs;
+  const time = lacksOffset(text) ? momentIn(zone, text) : timeOf(text);
   if (!Number.isNaN(time)) return time;
   throw invalidArgument(
     name,
@@ -83,9 +83,8 @@ function timeFlag(values: Values, name: 'from' | 'until'): number | undefined {
   );
 }
 
-function weeklyFlag(values: Values): Weekly | undefined {
-  const [text, zone] = [values.optional('weekly'), values.optional('zone')];
-  if (text === undefined && zone !== undefined) throw invalidArgument('zone', '--zone is only for --weekly');
+function weeklyFlag(values: Values, zone: string): Weekly | undefined {
+  const text = values.optional('weekly');
   if (text === undefined) return undefined;
   const [, days, from, to] = /^([a-z][-–:a-z, ]*)(?:(\d[\d:]*) ?[-–] ?([\d:]+))?$/i.exec(text.trim()) ?? [];
   if (days === undefined)
@@ -93,34 +92,34 @@ function weeklyFlag(values: Values): Weekly | undefined {
       'weekly',
       `--weekly is ${JSON.stringify(text)}; write the days and a time: "sat,sun 02:00-04:00"`,
     );
-  return parseWeekly({
-    ...{
-      days: days
-        .replace(/ *([-–]) */g, '$1')
-        .split(/[, ]+/)
-        .filter(Boolean),
-      from,
-      to,
-    },
-    zone: zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone,
-  });
+  const named = days.replace(/ *([-–]) */g, '$1').split(/[, ]+/);
+  return parseWeekly({ days: named.filter(Boolean), from, to, zone });
 }
+
+/** The time in a zone. It names the zone, unless that is the one of this host. */
+const timeIn = (zone: string, ms: number): string =>
+  zone === localZone()
+    ? timeText(ms)
+    : `${new Date(wallAt(zone, ms)).toLocaleString('sv', { timeZone: 'UTC' })} in ${zone}`;
 
 const labelsText = ({ labels = {}, matchers = [] }: Json<'Silence'>): string =>
   [...Object.entries(labels).map(([name, value]) => `${name}=${value}`), ...matchers].join(', ');
 
 /** `until 2026-01-31 12:00:00`, `every sat 02:00-04:00 (Europe/Berlin)`. */
-function whenText({ from = 0, until, weekly }: Json<'Silence'>): string {
+function whenText({ from = 0, until, weekly }: Json<'Silence'>, zone = weekly?.zone ?? localZone()): string {
   return [
     ...(weekly === undefined ? [] : [`every ${weekly.days.join(', ')} ${weekly.from}-${weekly.to} (${weekly.zone})`]),
-    ...(from > Date.now() ? [`from ${timeText(from)}`] : []),
-    ...(until === NO_END ? [] : [`until ${timeText(until)}`]),
+    ...(from > Date.now() ? [`from ${timeIn(zone, from)}`] : []),
+    ...(until === NO_END ? [] : [`until ${timeIn(zone, until)}`]),
   ].join(' ');
 }
 
 export async function silence(values: Values, words: readonly string[]): Promise<number> {
   checkWords(values, words);
-  const [from, until, weekly] = [timeFlag(values, 'from'), timeFlag(values, 'until'), weeklyFlag(values)];
+  const zone = checkZone(values.optional('zone') ?? localZone(), 'zone');
+  const from = timeFlag(values, 'from', zone);
+  const until = timeFlag(values, 'until', zone);
+  const weekly = weeklyFlag(values, zone);
   const span = values.optional('for') ?? (until === undefined && weekly === undefined ? '1h' : undefined);
   const pairs = values.optional('label')?.split(',');
   const matchers = values.each('matcher');
@@ -136,9 +135,11 @@ export async function silence(values: Values, words: readonly string[]): Promise
   const ask = await findBrokers(values);
   const answer = await ask('POST /api/v1/silences', { body });
   const what = `${words.toReversed().join(' of ') || 'everything'}${labelsText(answer) ? ` with ${labelsText(answer)}` : ''}`;
-  printAnswer(values, answer, () => `${printable(what)} is silenced ${whenText(answer)}\n`);
+  printAnswer(values, answer, () => `${printable(what)} is silenced ${whenText(answer, zone)}\n`);
   if (weekly !== undefined && answer.window !== null)
-    hint(`${answer.active ? 'now' : 'next'}: ${timeText(answer.window.from)} to ${timeText(answer.window.until)}`);
+    hint(
+      `${answer.active ? 'now' : 'next'}: ${timeIn(zone, answer.window.from)} to ${timeIn(zone, answer.window.until)}`,
+    );
   if (!values.switch('json')) hint(matchingText('it', answer.matching));
   hint(`to end it sooner: vedette alerts unsilence ${answer.id}`);
   hintWarnings(answer.warnings);

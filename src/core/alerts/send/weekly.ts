@@ -1,5 +1,6 @@
 // Times that return every week, such as Saturdays from 02:00 to 04:00 in Berlin. A moment belongs to them if the clocks in that zone show
-// such a time. So the window is an hour shorter if summer time begins in it, and an hour longer if summer time ends in it.
+// such a time. So a window is an hour longer if summer time ends in it. When summer time begins, cron runs the jobs of the skipped hour at once. So
+// the skipped part of a window follows at once, too: 02:00 to 03:00 becomes 03:00 to 04:00.
 import { BoundedMap } from '../../base/bounded-map.ts';
 import { cached } from '../../base/cached.ts';
 import { didYouMean } from '../../base/text/did-you-mean.ts';
@@ -25,8 +26,9 @@ export interface Weekly {
 const DAY_NAMES = ['monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday', 'sunday'];
 /** 1 January 1970 was a Thursday. */
 const FIRST_DAY = 3;
-/** Summer time can skip a short window, so the next one may be two weeks away. */
-const SEARCHED_MS: Millis = 15 * DAY_MS;
+const SEARCHED_MS: Millis = 8 * DAY_MS;
+/** No zone sets its clocks forward by more for summer time. */
+const SKIPPED_MAX_MS: Millis = 2 * HOUR_MS;
 
 /** @throws VedetteError INVALID_ARGUMENT naming the field. */
 export function parseWeekly(written: unknown): Weekly {
@@ -111,12 +113,40 @@ function readOffset(zone: string, at: Millis): Millis {
 const sinceMidnight = (time: string): Millis => Number(time.slice(0, 2)) * HOUR_MS + Number(time.slice(3)) * MINUTE_MS;
 const withinDay = (ms: Millis): Millis => ((ms % DAY_MS) + DAY_MS) % DAY_MS;
 
-export function isWithin({ days, from, to, zone }: Weekly, at: Millis): boolean {
-  const sinceBegin = at + offsetAt(zone, at) - sinceMidnight(from);
+/** @param wall what the clocks of the zone show, read as UTC. */
+function covers({ days, from, to }: Weekly, wall: Millis): boolean {
+  const sinceBegin = wall - sinceMidnight(from);
   const lengthMs = withinDay(sinceMidnight(to) - sinceMidnight(from)) || DAY_MS;
   const day = DAYS[(Math.floor(sinceBegin / DAY_MS) + FIRST_DAY) % DAYS.length];
   return withinDay(sinceBegin) < lengthMs && days.some((each) => each === day);
 }
+
+/** The moment after `from` at which the clocks are set; `to` if they are not set before then. */
+function clocksSetAt(zone: string, from: Millis, to: Millis): Millis {
+  const offset = offsetAt(zone, from);
+  let early = from;
+  let late = to;
+  while (late - early > 1 && offsetAt(zone, late) !== offset) {
+    const middle = Math.floor((early + late) / 2);
+    if (offsetAt(zone, middle) === offset) early = middle;
+    else late = middle;
+  }
+  return late;
+}
+
+/** If the clocks have just skipped a part of a window, the end of the time that makes up for it. Otherwise it is not after `at`. */
+function madeUpUntil(weekly: Weekly, at: Millis): Millis {
+  const before = offsetAt(weekly.zone, at - SKIPPED_MAX_MS);
+  const skippedMs = offsetAt(weekly.zone, at) - before;
+  if (skippedMs <= 0) return at;
+  const setAt = clocksSetAt(weekly.zone, at - SKIPPED_MAX_MS, at);
+  let until = setAt;
+  for (let ms = 0; ms < skippedMs; ms += MINUTE_MS) if (covers(weekly, setAt + before + ms)) until += MINUTE_MS;
+  return until;
+}
+
+export const isWithin = (weekly: Weekly, at: Millis): boolean =>
+  covers(weekly, at + offsetAt(weekly.zone, at)) || at < madeUpUntil(weekly, at);
 
 /** The first moment after `after` at which a window begins or ends. Infinity if the windows leave no gap. */
 export function nextChange(weekly: Weekly, after: Millis): Millis {
@@ -124,13 +154,9 @@ export function nextChange(weekly: Weekly, after: Millis): Millis {
   const wasWithin = isWithin(weekly, after);
   for (let at = after; at < after + SEARCHED_MS; ) {
     const offset = offsetAt(zone, at);
-    let next = at + Math.min(...[from, to].map((time) => withinDay(sinceMidnight(time) - at - offset) || DAY_MS));
-    // If the clocks are set before then, that moment comes first.
-    while (next - at > 1 && offsetAt(zone, next) !== offset) {
-      const middle = Math.floor((at + next) / 2);
-      if (offsetAt(zone, middle) === offset) at = middle;
-      else next = middle;
-    }
+    const edge = at + Math.min(...[from, to].map((time) => withinDay(sinceMidnight(time) - at - offset) || DAY_MS));
+    const madeUp = madeUpUntil(weekly, at);
+    const next = clocksSetAt(zone, at, madeUp > at ? Math.min(madeUp, edge) : edge);
     if (isWithin(weekly, next) !== wasWithin) return next;
     at = next;
   }
