@@ -4,6 +4,7 @@
 // retry: never
 // A newcomer on Windows. On Linux, Wine runs the Node.js for Windows.
 import { spawnSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -11,6 +12,7 @@ import { platform } from '../../../src/actors/base/stores/platform.ts';
 import { type Laptop, endStory, tellStory, useLaptop } from '../../support/laptop.ts';
 import { tempDirectory } from '../../support/temp.ts';
 
+const ROOT = process.cwd();
 /** Under Wine, Node.js cannot write to a pipe of Linux. So it writes to a file, which `tail` passes on. */
 const THROUGH_FILE = 'file=$(mktemp -p "$WINEPREFIX"); tail -c +1 -f -s 0.1 --pid=$$ "$file" & exec "$@" >"$file" 2>&1';
 
@@ -40,7 +42,8 @@ function useWindows(): Laptop {
   return { name: 'Windows', node: [process.execPath], pathOf: (path) => path };
 }
 
-const laptop = useLaptop(platform.isWindows ? useWindows() : startWine());
+const windows = platform.isWindows ? useWindows() : startWine();
+const laptop = useLaptop(windows);
 
 tellStory(test, laptop);
 
@@ -52,6 +55,23 @@ test('a freeze is refused in one sentence', async () => {
   const { code, output } = await laptop.runLive('pause');
   assert.match(output, /^.*Windows cannot freeze a process, so this works only in simulated time\n$/);
   assert.is(code, 2);
+});
+
+test('a lock is refused while its holder lives, and taken over when another process has its id', () => {
+  const module = JSON.stringify(windows.pathOf(join(ROOT, 'dist/src/actors/base/stores/disk/node-lock.js')));
+  const script = `const fs = require('fs');
+    const other = () => require('child_process').spawnSync(process.execPath, [__filename, 'other']).status;
+    import(require('url').pathToFileURL(${module})).then(({ takeLock }) => {
+      takeLock('lock');
+      if (process.argv[2]) return;
+      const whileHeld = other();
+      fs.writeFileSync('lock', process.pid + ' vedette-lock-gone');
+      fs.writeFileSync('statuses', [whileHeld, other()].join());
+    });`;
+  writeFileSync('lock.cjs', script);
+  const [program = '', ...args] = windows.node;
+  spawnSync(program, [...args, 'lock.cjs'], { stdio: 'ignore' });
+  assert.is(readFileSync('statuses', 'utf8'), '1,0');
 });
 
 endStory(test, laptop);

@@ -51,6 +51,9 @@ test('the answer of each service says whether another attempt is worth it, and w
     ['dingtalk', 200, '{"errcode":130101}', 'passing 60000'],
     ['dingtalk', 200, '{"errcode":310000}', 'receiver'],
     ['feishu', 400, '{"code":11232}', 'passing 60000'],
+    ['feishu', 200, '{"code":9499,"msg":"too many request"}', 'passing 60000'],
+    ['feishu', 400, '{"code":9499,"msg":"Bad Request"}', 'receiver'],
+    ['dingtalk', 200, '{"errcode":660026}', 'passing 60000'],
     ['wecom', 200, '{"errcode":40058}', 'message'],
     ['wecom', 200, '{"errcode":-1}', 'passing'],
     ['heartbeat', 200, 'OK', 'sent'],
@@ -150,6 +153,14 @@ test('PagerDuty gets an event for each alert, is left alone as long as it asks, 
   clock.advance(1_000);
   assert.equal(await send(HOSTS), { type: 'sent' });
   assert.equal([seen.requests, seen.hosts], [201, HOSTS]);
+});
+
+test('a robot of DingTalk gets no 21st message in a minute, and gets it in the next one', async () => {
+  const { send, seen, clock } = service({ url: 'https://oapi.dingtalk.com/robot/send?access_token=x' }, () => ({}));
+  for (const host of HOSTS.slice(0, 20)) assert.is((await send([host])).type, 'sent');
+  assert.equal([(await send(['web-20'])).type, seen.requests], ['retry', 20]);
+  clock.advance(62_000);
+  assert.equal([(await send(['web-20'])).type, seen.requests], ['sent', 21]);
 });
 
 test('a recipient whom the mail server keeps putting off is given up after half an hour', async () => {

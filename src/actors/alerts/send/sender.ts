@@ -16,6 +16,7 @@ import { describeError } from '../../../core/base/errors.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
+import { paced } from './pace.ts';
 import { NotSent, type SendMessage } from './send-message.ts';
 import type { Receiver } from '../../../core/alerts/receivers/receiver.ts';
 
@@ -147,7 +148,8 @@ function retry(memory: Memory, alerts: readonly NotifiedAlert[], { reason, after
   return { ...outcome, afterMs: waitMs };
 }
 
-export function createSender(send: SendMessage, clock: Clock): SendAlerts {
+export function createSender(sendAtOnce: SendMessage, clock: Clock): SendAlerts {
+  const send = paced(sendAtOnce, clock);
   const memories = new WeakMap<Receiver, Memory>();
 
   function memoryOf(receiver: Receiver): Memory {

@@ -48,6 +48,7 @@ const SETTINGS: readonly (readonly [setting: number, value: number])[] = [
   [0xffd277, 1], // H3_DATAGRAM in draft 4
   [0x2b603742, 1], // ENABLE_WEBTRANSPORT in draft 2
   [0xc671706a, 1], // WEBTRANSPORT_MAX_SESSIONS in draft 7
+  [0x14e9cd29, 1], // WT_MAX_SESSIONS in draft 13, which Safari needs
 ];
 
 type Purpose =

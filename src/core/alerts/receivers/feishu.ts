@@ -2,9 +2,12 @@
 import { tagged } from '../messages/markup.ts';
 import { faultOfCodes, type Kind, requestBytesOf } from './kind.ts';
 
+const faultOfCode = faultOfCodes({ limited: [11_232], message: [19_036] });
+
 export const feishu: Kind = {
   recognizes: ({ hostname }) => /^open\.(feishu\.cn|larksuite\.com)$/.test(hostname),
   secret: 'key',
+  messagesPerMinute: 100,
   format: { markup: tagged, fits: (text) => requestBytesOf(text) <= 20_000 },
   payload: ({ text }) => ({ body: { msg_type: 'text', content: { text } } }),
   sign(payload, { secret }, { base64Hmac }, now) {
@@ -13,5 +16,6 @@ export const feishu: Kind = {
     const sign = base64Hmac(`${timestamp}\n${secret}`, '');
     return { ...payload, body: JSON.stringify({ timestamp, sign, ...(JSON.parse(payload.body) as object) }) };
   },
-  faultOf: faultOfCodes({ limited: [11_232], message: [19_036] }),
+  // This code also stands for other bad requests.
+  faultOf: (reply) => (reply.code === 9_499 && /too many request/i.test(reply.text) ? 'limited' : faultOfCode(reply)),
 };

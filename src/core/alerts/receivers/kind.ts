@@ -37,6 +37,8 @@ export interface Kind {
   readonly format?: TextFormat;
   /** By default there is no limit, because a text counts the alerts that it does not name. */
   readonly alertsPerRequest?: number;
+  /** The service refuses more, or punishes them. */
+  readonly messagesPerMinute?: number;
   /** A body that is no string is sent as JSON. The URL is the receiver's by default. */
   readonly payload: (message: Message) => { readonly body: unknown } & Partial<Pick<Payload, 'url' | 'headers'>>;
   readonly sign?: (payload: Payload, receiver: Receiver, digests: Digests, now: Millis) => Payload;

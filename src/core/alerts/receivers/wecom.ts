@@ -6,5 +6,6 @@ export const wecom: Kind = {
   recognizes: ({ hostname }) => hostname === 'qyapi.weixin.qq.com',
   format: { markup: tagged, fits: (text) => bytesOf(text) <= 2_048 },
   payload: ({ text }) => ({ body: { msgtype: 'text', text: { content: text } } }),
+  messagesPerMinute: 20,
   faultOf: faultOfCodes({ limited: [45_009, 45_033], message: [40_058, 45_002] }),
 };

@@ -11,8 +11,10 @@
 //   1. A lock file is removed only by its holder, or by the process that has the takeover lock for that holder. So nobody removes a lock
 //      that another process has taken meanwhile.
 //   2. A holder is identified by process id, boot id and start time, so a later process with the same id is not taken for it. Only Linux
-//      tells these. Elsewhere, the holder of a lock from before the boot is dead.
+//      tells these. On Windows, a holder lives as long as its named pipe. Elsewhere, the holder of a lock from before the boot is dead.
+import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
+import { createServer } from 'node:net';
 import { uptime } from 'node:os';
 import { dirname } from 'node:path';
 import { describeError, describeFileError, systemCode, VedetteError } from '../../../../core/base/errors.ts';
@@ -21,7 +23,7 @@ import { platform } from '../platform.ts';
 
 interface Holder {
   readonly pid: number;
-  /** The boot id and the start time of the process; '' if the system does not provide them. */
+  /** The boot id and the start time of the process, or the name of its pipe; '' if the system provides neither. */
   readonly started: string;
 }
 
@@ -31,7 +33,7 @@ const ATTEMPTS = 10;
 
 /** @throws VedetteError FAILED_PRECONDITION if the lock is held (the error names the holder), or its file cannot be written or read. */
 export function takeLock(path: string): { release(): void } {
-  const self: Holder = { pid: process.pid, started: startOf(process.pid) };
+  const self: Holder = { pid: process.pid, started: platform.isWindows ? ownPipe() : startOf(process.pid) };
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
     if (tryLink(path, self)) {
       heldLocks.add(path);
@@ -119,6 +121,7 @@ function readHolder(path: string): Holder | null {
 function isAlive({ pid, started }: Holder, path: string): boolean {
   if (pid === process.pid) return heldLocks.has(path);
   if (!Number.isInteger(pid) || pid <= 0) return false;
+  if (platform.isWindows && started.startsWith(PIPE)) return hasPipe(started);
   if (!platform.isLinux && isFromBeforeBoot(path)) return false;
   const actualStart = startOf(pid);
   if (started !== '' && actualStart !== '' && started !== actualStart) return false;
@@ -128,6 +131,29 @@ function isAlive({ pid, started }: Holder, path: string): boolean {
   } catch (error) {
     // EPERM: the process exists, but belongs to another user.
     return systemCode(error) === 'EPERM';
+  }
+}
+
+const PIPE = 'vedette-lock-';
+let pipeName: string | undefined;
+
+const pipePath = (name: string): string => `\\\\.\\pipe\\${name}`;
+
+/** Windows closes a pipe with its process, also with Fast Startup, which does not reset the uptime. */
+function ownPipe(): string {
+  if (pipeName !== undefined) return pipeName;
+  const name = PIPE + randomUUID();
+  const server = createServer((socket) => socket.destroy()).on('error', () => {});
+  return (pipeName = server.listen(pipePath(name)).unref().listening ? name : '');
+}
+
+/** A pipe that is busy, or belongs to another user, gives other errors. */
+function hasPipe(name: string): boolean {
+  try {
+    fs.closeSync(fs.openSync(pipePath(name), 'r'));
+    return true;
+  } catch (error) {
+    return !hasCode(error, 'ENOENT');
   }
 }
 
