@@ -107,9 +107,11 @@ export function ruleOf(file: ServiceFile, key: string, written: WrittenRule): Se
   const name = `${file.name}-${key}`;
   const server = `${file.title} {labels.port} on {host}`;
   const { promql, message } = fields;
+  // The end names the database, slot or channel that the beginning has named.
+  const named = String(fields.message ?? '').match(/\{labels\.\w*name\}/g) ?? [];
   const resolved = key === 'down' ? 'is up again' : RESOLVED[fields.means ?? (like && LIKE[like].means) ?? ''];
   const entry: RuleJson = {
-    resolved: `${server} ${resolved ?? 'has recovered'}`,
+    resolved: [`${server} ${resolved ?? 'has recovered'}`, ...named].join(': '),
     each: 'series',
     rests: true,
     needsWatching: true,

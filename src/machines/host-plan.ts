@@ -2,6 +2,7 @@
 // a new leader has the same state. The two regions run side by side.
 //
 //   power      running ──shutdown──▶ down ──boot──▶ booting ──time is up──▶ running        down ──time is up──▶ overdue ──boot──▶ booting
+//              booting ──booted──▶ booted ──time is up──▶ running
 //              any ──one shutdown too many──▶ looping ──no shutdown for long──▶ running
 //   packages   idle ──installing──▶ installing ──installed──▶ installed ──time is up, shutdown, boot──▶ idle
 //
@@ -10,6 +11,7 @@
 //   2. A shutdown and its boot share one limit, but a late boot gets half of it. After the limit, a boot gets all of it.
 //   3. An installation has the limit from its last progress. So a lock that is stuck gets it once.
 //   4. Only a change that is under way explains why the host is silent.
+//   5. A change that has ended gets only `afterEndMs` more.
 import { assign, type SnapshotFrom, setup } from 'xstate';
 import type { Millis } from '../core/base/ids.ts';
 import { limits } from '../core/base/limits.ts';
@@ -23,6 +25,8 @@ interface HostPlanContext {
   readonly bootMs: Millis;
   /** The time at which the brokers heard of the boot. */
   readonly returnedMs: Millis;
+  /** The time at which it had started its services. */
+  readonly bootedMs: Millis;
   /** The last progress of the installation, and its end. */
   readonly installingMs: Millis;
   readonly installedMs: Millis;
@@ -36,7 +40,7 @@ export type HostPlanEvent = { readonly at: Millis } & (
 export type HostPlanSnapshot = SnapshotFrom<typeof hostPlanMachine>;
 type Scope = { readonly context: HostPlanContext; readonly event: HostPlanEvent };
 
-const { loopShutdowns, loopMs, returnMs } = limits.hostChanges;
+const { loopShutdowns, loopMs, returnMs, afterEndMs } = limits.hostChanges;
 
 const timeOf = ({ event }: Scope): Millis => (event.type === 'time' ? event.nowMs : event.atMs);
 const shutdownMs = ({ shutdowns }: HostPlanContext): Millis => shutdowns[0] ?? 0;
@@ -52,6 +56,7 @@ const isAfter =
     event.type === 'time' && event.nowMs >= endOf(context, event.plannedMs);
 
 const toIdle = { time: { guard: 'installationIsUp', target: 'idle' }, shutdown: 'idle', boot: 'idle' } as const;
+const toRunning = { boot: 'running', time: { guard: 'bootIsUp', target: 'running' } } as const;
 const boots = { target: 'booting', actions: 'noteBoot' } as const;
 
 export const hostPlanMachine = setup({
@@ -68,13 +73,14 @@ export const hostPlanMachine = setup({
       shutdowns: (scope: Scope) => [timeOf(scope), ...scope.context.shutdowns].slice(0, loopShutdowns),
     }),
     noteBoot: assign({ bootMs: timeOf, returnedMs: ({ event }: Scope) => ('heardMs' in event ? event.heardMs : 0) }),
+    noteBooted: assign({ bootedMs: timeOf }),
     noteProgress: assign({ installingMs: timeOf }),
     noteEnd: assign({ installedMs: timeOf }),
   },
 }).createMachine({
   id: 'host-plan',
   description: 'The shutdowns, boots and installations that one host has announced.',
-  context: { shutdowns: [], bootMs: 0, returnedMs: 0, installingMs: 0, installedMs: 0 },
+  context: { shutdowns: [], bootMs: 0, returnedMs: 0, bootedMs: 0, installingMs: 0, installedMs: 0 },
   type: 'parallel',
   states: {
     power: {
@@ -95,8 +101,9 @@ export const hostPlanMachine = setup({
         overdue: { description: 'It has not come back in time.', on: { boot: boots } },
         booting: {
           description: 'It is back, and starts its services. New alerts wait. A second boot means a crash.',
-          on: { boot: 'running', time: { guard: 'bootIsUp', target: 'running' } },
+          on: { ...toRunning, booted: { target: 'booted', actions: 'noteBooted' } },
         },
+        booted: { description: 'It has started its services. They get a little more time.', on: toRunning },
         looping: {
           description: 'It reboots again and again. No alert waits.',
           on: { time: { guard: 'loopIsOver', target: 'running' } },
@@ -125,6 +132,10 @@ export interface PlannedChange {
   readonly text: string;
   /** The end of its time; 0 if it gets none. */
   readonly untilMs: Millis;
+  /** The same for alerts that take long to notice a recovery. It stays when the change ends. */
+  readonly limitMs: Millis;
+  /** The time at which the change has ended. */
+  readonly endedMs: Millis;
   /** It explains a failure that has begun by the first time, and a silence of the host that has begun by the second. */
   readonly failsUntilMs: Millis;
   readonly silentUntilMs: Millis;
@@ -132,6 +143,12 @@ export interface PlannedChange {
 
 const OPEN = Number.POSITIVE_INFINITY;
 const clockText = (ms: Millis): string => `${new Date(ms).toISOString().slice(11, 16)} UTC`;
+
+const timesOf = (limitMs: Millis, endedMs = OPEN): Pick<PlannedChange, 'untilMs' | 'limitMs' | 'endedMs'> => ({
+  untilMs: Math.min(limitMs, endedMs + afterEndMs),
+  limitMs,
+  endedMs,
+});
 
 function rebootOf({ value, context }: HostPlanSnapshot, name: string, plannedMs: Millis): PlannedChange[] {
   const reboot = { kind: 'reboot', failsUntilMs: OPEN, silentUntilMs: OPEN } as const;
@@ -141,16 +158,16 @@ function rebootOf({ value, context }: HostPlanSnapshot, name: string, plannedMs:
       return [];
     case 'down':
     case 'overdue':
-      return [{ ...reboot, text: `${shutDown} and has not come back`, untilMs: shutdownMs(context) + plannedMs }];
-    case 'booting': {
+      return [{ ...reboot, text: `${shutDown} and has not come back`, ...timesOf(shutdownMs(context) + plannedMs) }];
+    case 'booting':
+    case 'booted': {
       const text = `${shutDown} and booted at ${clockText(context.bootMs)}`;
-      return [
-        { ...reboot, text, untilMs: endOfBoot(context, plannedMs), silentUntilMs: context.returnedMs + returnMs },
-      ];
+      const times = timesOf(endOfBoot(context, plannedMs), value.power === 'booted' ? context.bootedMs : OPEN);
+      return [{ ...reboot, text, ...times, silentUntilMs: context.returnedMs + returnMs }];
     }
     case 'looping': {
       const text = `${name} was shut down ${loopShutdowns} times within ${durationText(loopMs)}`;
-      return [{ ...reboot, text, untilMs: 0 }];
+      return [{ ...reboot, text, ...timesOf(0) }];
     }
   }
 }
@@ -164,7 +181,7 @@ export function changesIn(snapshot: HostPlanSnapshot, name: string, plannedMs: M
   const packages: PlannedChange = {
     kind: 'packages',
     text: `${name} ${CHANGING_PACKAGES} at ${clockText(context.installingMs)}`,
-    untilMs: context.installingMs + plannedMs,
+    ...timesOf(context.installingMs + plannedMs, endMs),
     failsUntilMs: endMs,
     silentUntilMs: endMs,
   };

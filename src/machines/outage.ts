@@ -15,6 +15,11 @@ import { limits } from '../core/base/limits.ts';
 export interface Harm {
   /** The id of its alert. */
   readonly key: string;
+  /** The same for the alerts of one check or site that follow each other. */
+  readonly subject: string;
+  readonly isCheck: boolean;
+  /** How its requests fail, such as `502`; '' if that is not known. */
+  readonly failure: string;
   /** The most urgent has the lowest. */
   readonly rank: number;
   /** The share of the requests that suffer; 1 for a check. */
@@ -46,12 +51,25 @@ type Scope = { readonly context: OutageContext; readonly event: OutageEvent };
 
 const { beginningMs, worseningMs, leastRise, ampleRise } = limits.alerts.inhibitions.outages;
 
+/** If this share of a site's requests fails, a check that has passed so far asks something else. */
+const NEARLY_ALL = 0.97;
+
 const newIn = ({ context, event }: Scope): Harm[] =>
   event.harms.filter(({ key, firedMs }) => firedMs > 0 && !context.known.has(key));
 
 /** A milder harm makes the outage worse only if far more requests suffer from it. */
 const isUrgent = ({ rank, share }: Harm, { known }: OutageContext): boolean =>
   [...known.values()].every((other) => rank <= other.rank || share >= other.share + ampleRise);
+
+/** While a site fails for some of its visitors, its check fails or passes by chance. Only the share says whether that gets worse. */
+function isChance(harm: Harm, { context, event }: Scope): boolean {
+  const lasting = event.harms.filter(({ key, rank }) => context.known.has(key) && rank <= harm.rank);
+  const earlier = [...context.known.values()].find(({ subject }) => subject === harm.subject);
+  const failsAlike = ({ isCheck, failure, share }: Harm) => !isCheck && failure === harm.failure && share < NEARLY_ALL;
+  // The end of the earlier alert has waited for that harm, so nobody was told of it.
+  const keptEnd = ({ firedMs }: Harm) => earlier !== undefined && firedMs <= earlier.firedMs + beginningMs;
+  return harm.isCheck && lasting.some((other) => keptEnd(other) || (harm.failure !== '' && failsAlike(other)));
+}
 
 function grownIn({ context, event }: Scope): Harm[] {
   return event.harms.filter((harm) => {
@@ -89,7 +107,9 @@ export const outageMachine = setup({
     worseByHarm: assign({
       worse(scope: Scope) {
         const { context } = scope;
-        const further = newIn(scope).filter((harm) => !harm.isLate && isUrgent(harm, context));
+        const further = newIn(scope).filter(
+          (harm) => !harm.isLate && !isChance(harm, scope) && isUrgent(harm, context),
+        );
         return new Map([...context.worse, ...further.map(({ key, firedMs }) => [key, firedMs] as const)]);
       },
     }),

@@ -163,6 +163,8 @@ export const SITE_REFUSES = `site.problem{${SITE},site.problem=refused}`;
 export const BLOG_FAILS = SITE_FAILS.replace('shop', 'blog');
 export const BLOG_UPSTREAM = 'nginx_upstream_down{job=nginx,port=80,upstream=blog,upstream_ports=4000}';
 export const SITE_AGE = `site.problem.age{${SITE},site.problem=failing}`;
+export const SITE_REASON = `site.problem.reason{${SITE},site.problem=failing,reason=fail with 500}`;
+export const CPU = 'system.cpu.utilization{}';
 export const MAILER_LOGS = 'log.failing{systemd.unit.name=mailer.service}';
 export const SHOP_LOGS = 'log.failing{systemd.unit.name=shop.service}';
 export const REDIS_UP = 'redis_up{job=redis,port=6379}';
@@ -186,6 +188,8 @@ export async function visitedShop(receivers?: Parameters<typeof started>[0]) {
     [BLOG_FAILS]: 0,
     [BLOG_UPSTREAM]: Number.NaN,
     [SITE_AGE]: 0,
+    [SITE_REASON]: Number.NaN,
+    [CPU]: 0,
     [SHOP_LOGS]: 0,
     [MAILER_LOGS]: 0,
     [unitFailed('php-fpm')]: 0,

@@ -1,10 +1,11 @@
 // A host that reboots, crashes and installs packages in a simulated world. It runs an agent and a Redis, and its files are in a directory.
-import { mkdirSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import { mkdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
 import { createMemoryProbe } from '../../scenarios/engine/world/memory-probes.ts';
 import type { World } from '../../scenarios/engine/world/world.ts';
 import { announceChanges } from '../../src/actors/agent/watch/changes/announce-changes.ts';
+import { lockNameOf } from '../../src/actors/agent/watch/changes/find-packages.ts';
 import { startCheckRunner } from '../../src/actors/agent/watch/checks/runner.ts';
 import { counterFileAt } from '../../src/actors/agent/watch/host/counter-file.ts';
 import { openQueue } from '../../src/actors/base/stores/queue/queue.ts';
@@ -22,10 +23,15 @@ const SERIES = [
   { metric: 'up', labels: { job: 'redis', port: '6379' }, unit: '', kind: 'gauge' as const },
 ];
 
+const lockLineOf = (path: string): string =>
+  `1: POSIX ADVISORY WRITE 9${lockNameOf(path).replace(/^:/, ' 00:01:')}0 EOF\n`;
+const shownOf = ({ isShuttingDown = false, hasBooted = false }): string =>
+  `Id=shutdown.target\nJob=${isShuttingDown ? '17' : ''}\nSystemState=${hasBooted ? 'running' : 'starting'}\n`;
+
 /** @param answers is given if the agent runs checks. */
 export function createPlannedHost(cluster: World, name: string, answers?: () => boolean) {
   const root = tempDirectory('planned');
-  const state = { serves: true, isShuttingDown: false };
+  const state = { serves: true, isShuttingDown: false, hasBooted: false };
   let starts = 0;
   let killed = 0;
 
@@ -40,11 +46,7 @@ export function createPlannedHost(cluster: World, name: string, answers?: () => 
     const clock = createClockView(cluster.clock);
     const clients = cluster.clientsOf({ name, clock });
     const ports = { hostId: name as HostId, clock, clients, brokers: cluster.addresses, broker: () => null };
-    const collect = (timestamp: number) => ({
-      timestamp,
-      series: SERIES,
-      values: Float64Array.of(Number(state.serves), 1),
-    });
+    const collect = (timestamp: number) => ({ timestamp, series: SERIES, values: Float64Array.of(+state.serves, 1) });
     const { agent } = startAgent(cluster, name, ++starts, 5_000, { clock, clients, collector: { collect } });
     const warn = () => {};
     const runner =
@@ -68,7 +70,7 @@ export function createPlannedHost(cluster: World, name: string, answers?: () => 
       root,
       file: counterFileAt(`${root}/announced`),
       // The signal that stops the agent kills its first question, too.
-      systemctl: async () => (killed-- > 0 ? null : `Id=shutdown.target\nJob=${state.isShuttingDown ? '17' : ''}\n`),
+      systemctl: async (args) => (args.includes('shutdown.target') && killed-- > 0 ? null : shownOf(state)),
     });
     function end(): void {
       agent.stop();
@@ -119,6 +121,7 @@ export function createPlannedHost(cluster: World, name: string, answers?: () => 
       process = boot();
     },
     changePackage: (database = '/var/lib/dpkg/status') => write(database),
-    lockPackages: () => write('/proc/locks', `1: POSIX ADVISORY WRITE 9 fe:00:${statSync(root + LOCK).ino} 0 EOF\n`),
+    startUnit: () => write('/run/systemd/units/changed'),
+    lockPackages: () => write('/proc/locks', lockLineOf(root + LOCK)),
   };
 }

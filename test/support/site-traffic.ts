@@ -38,16 +38,17 @@ export interface Logging {
   readonly hasDurations?: boolean;
   readonly keeps?: (status: number) => boolean;
   readonly flushSeconds?: number;
+  readonly withText?: boolean;
 }
 
-export function createSiteTraffic(seed: number, { hasDurations = true, keeps, flushSeconds }: Logging = {}) {
+export function createSiteTraffic(seed: number, { hasDurations = true, keeps, flushSeconds, withText }: Logging = {}) {
   let draws = 0;
   const random = () => (hash32(`${seed} ${draws++}`) + 0.5) / 2 ** 32;
   const spread = (sigma: number) =>
     Math.exp(sigma * Math.sqrt(-2 * Math.log(random())) * Math.cos(2 * Math.PI * random()));
   let saved = '';
   const file = { load: () => saved, save: (_: string, text: string) => void (saved = text) };
-  let counter = createRequestCounter();
+  let counter = createRequestCounter({ withText });
   let run = 0;
   const now = () => START_MS + 1_000 * second;
   const totals = () => ({ run: `${run}`, round: second, readMs: now(), counts: counter.counts(now()) });
@@ -115,7 +116,7 @@ export function createSiteTraffic(seed: number, { hasDurations = true, keeps, fl
   function restart(damaged?: string): void {
     watcher.stop?.();
     saved = damaged ?? saved;
-    counter = createRequestCounter();
+    counter = createRequestCounter({ withText });
     run++;
     watcher = watchSites(ports);
   }

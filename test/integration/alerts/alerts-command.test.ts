@@ -199,6 +199,20 @@ test('a silence can select by label, and return every week', async () => {
   assert.match(output, 'no host and no active alert has the label role=db');
 });
 
+test('--zone counts for every time of a silence that has no offset', async () => {
+  const year = new Date().getFullYear() + 1;
+  const silence = (...flags: string[]) => alerts('silence', 'db-9', ...flags, '--brokers', grpc);
+  const once = await silence('--from', `${year}-01-31T22:00`, '--for', '2h', '--zone', 'Asia/Shanghai', '--json');
+  assert.match(once.output, `"from":${Date.UTC(year, 0, 31, 14)}`);
+  const times = ['--weekly', 'sat 22:00-23:00', '--zone', 'America/New_York'];
+  const { output } = await silence(...times, '--from', `${year}-01-01T12:00Z`, '--until', `${year}-02-06T23:00`);
+  assert.match(
+    output,
+    `from ${year}-01-01 07:00:00 in America/New_York until ${year}-02-06 23:00:00 in America/New_York`,
+  );
+  assert.match(output, /next: \S+ 22:00:00 in America\/New_York/);
+});
+
 test('an alert is acknowledged by its id, and programs still see it as firing', async () => {
   await put('rules/always', { promql: 'vector(1)', to: ['nobody'] });
   const listed = async () =>

@@ -1,7 +1,10 @@
 // level: slow
 // One run of a check, against servers on loopback. The rule about link-local addresses is tested without any connection.
 import { strict as assert } from 'node:assert';
+import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import { createLookUp } from '../../../src/actors/transports/outgoing/look-up.ts';
@@ -79,6 +82,27 @@ async function verdict(url: string, more?: object, using?: Probe): Promise<strin
 const text = (expected: string) => ({ expect: { text: expected } });
 
 test.after.each(() => until('no connection is left open', () => connections.open.size === 0));
+
+test('a failed check quotes the title of the page, unless that only repeats the status, or needs a login', async () => {
+  const server = createServer(({ url = '' }, response) => {
+    const [, status, title] = url.split('/').map(decodeURIComponent);
+    response.writeHead(Number(status), { 'content-type': 'text/html' }).write(`<html><title>\n${title}</title>`);
+    if (title !== 'hangs') response.end('</html>');
+  });
+  await once(server.listen(0, '127.0.0.1').unref(), 'listening');
+  const at = (status: number, title: string) =>
+    `http://127.0.0.1:${(server.address() as AddressInfo).port}/${status}/${encodeURIComponent(title)}`;
+  assert.equal(await verdict(at(503, 'Down for maintenance')), 'status 503; the page says "Down for maintenance"');
+  assert.equal(
+    await verdict(at(500, 'We&#39;re&nbsp;sorry \u001b[1m维护')),
+    `status 500; the page says "We're sorry 维护"`,
+  );
+  assert.equal(await verdict(at(503, 'hangs')), 'status 503; the page says "hangs"');
+  assert.equal(await verdict(at(502, '502 Bad Gateway')), 'status 502');
+  assert.match(await verdict(at(200, 'Back soon'), text('Cart')), /; the page says "Back soon"$/);
+  assert.doesNotMatch(await verdict(at(200, 'Inbox of Ann'), { ...text('Cart'), headers: { Cookie: 'a=1' } }), /Ann/);
+  server.close();
+});
 
 test('a site is up with a status of 2xx, or with the expected one', async () => {
   assert.equal(await verdict(site), 'up');

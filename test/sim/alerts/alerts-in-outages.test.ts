@@ -181,8 +181,9 @@ const CPU: SeriesDefinition[] = [{ metric: 'system.cpu.utilization', labels: {},
 
 for (const what of ['the broker and the agent', 'the broker', 'the agent'])
   test(`an outage of ${what} does not count toward \`for\`, but the time before it does`, async () => {
-    const { cluster, keepOnly, news, crash, start } = await scrapedBroker();
+    const { cluster, keepOnly, put, news, crash, start } = await scrapedBroker();
     await keepOnly('cpu-high');
+    await put('cpu-high', { for: '2m' });
     const collector = { collect: (timestamp: number) => ({ timestamp, series: CPU, values: Float64Array.of(1) }) };
     const { agent } = startAgent(cluster, 'web', 1, 1_000, { collector });
     await news(75_000);

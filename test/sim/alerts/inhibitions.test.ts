@@ -563,7 +563,8 @@ test('a closed port that its check has told of is no news, but another one is', 
 });
 
 test('errors in a log wait for the pending alert that says why', async () => {
-  const { host, news } = await started();
+  const { host, news, put } = await started();
+  await put('alerts/rules/unit-memory-full', { for: '2m' });
   const memory = 'systemd.unit.memory.utilization{systemd.unit.name=shop.service}';
   const values = { [SHOP_LOGS]: 0, [memory]: 0 };
   host('web', values);

@@ -9,12 +9,14 @@ import {
   BLOG_FAILS,
   BLOG_UPSTREAM,
   causes,
+  CPU,
   MAILER_LOGS,
   PG_UP,
   POSTGRESQL,
   REDIS_UP,
   SITE_AGE,
   SITE_FAILS,
+  SITE_REASON,
   SITE_REFUSES,
   started,
   unitFailed,
@@ -346,6 +348,29 @@ test('after an outage has got worse, its escalation waits anew, and all later te
   values[SITE_FAILS] = 0;
   await news(300);
   assert.not.match(bodies.slice(-2).join(), '14 %');
+});
+
+test('a check that fails like most visitors, and passes at times by luck, is no news', async () => {
+  const { values, statuses, news } = await visitedShop();
+  Object.assign(values, { [SITE_FAILS]: 0.78, [SITE_REASON]: 1 });
+  assert.equal(causes(await news(200)), ['requests-failing/web']);
+  values[SITE_FAILS] = 0.75;
+  for (const status of [500, 200, 500]) {
+    statuses.set('http://web/', status);
+    assert.equal(await news(120), []);
+  }
+});
+
+test('a busy processor is told after a quarter of an hour, and sooner only as a part of an outage', async () => {
+  const { values, news } = await visitedShop();
+  values[CPU] = 1;
+  assert.equal(await news(300), []);
+  values[CPU] = 0;
+  assert.equal(await news(120), []);
+  values[CPU] = 1;
+  await news(70);
+  values[SITE_FAILS] = 1;
+  assert.match((await news(60)).join('|'), /^ops: requests-failing\/web \[[^|]*cpu-high\/web[^|]*$/);
 });
 
 test('a check that fails and the share that follows it page once', async () => {

@@ -167,11 +167,37 @@ test('an upgrade may stop a service for a while, and what fails later gets no ti
   const { shop, news } = await started();
   shop.changePackage('/var/lib/rpm/rpmdb.sqlite');
   shop.state.serves = false;
-  assert.equal(await news(70), []);
+  assert.equal(await news(35), []);
   shop.state.serves = true;
+  assert.equal(await news(35), []);
   assert.equal(await news(30), []);
   shop.state.serves = false;
   assert.match((await news(50)).join(), DOWN);
+});
+
+test('what is still down 40 s after an installation or a boot is told then', async () => {
+  const upgraded = await started();
+  upgraded.shop.changePackage();
+  upgraded.shop.state.serves = false;
+  assert.equal(await upgraded.news(45), []);
+  assert.match((await upgraded.news(25)).join(), /was changing packages.*Redis on shop is down/);
+
+  const { shop, news } = await started();
+  await shop.shutDown();
+  await news(20);
+  shop.boot();
+  await news(15);
+  shop.state.hasBooted = true;
+  assert.equal(await news(38), []);
+  assert.match((await news(20)).join(), /booted at.*Redis on shop is down/);
+});
+
+test("apt's daily look holds its lock, but changes nothing, and gets no time", async () => {
+  const { shop, news, call } = await started();
+  shop.lockPackages();
+  shop.startUnit();
+  await news(5);
+  assert.equal((await call<Json<'PlannedList'>>('alerts/planned')).planned, []);
 });
 
 test('installations that follow each other hold an outage for no longer than the limit', async () => {
@@ -209,6 +235,7 @@ test("a scrape target that fails with the host's service waits, and a user's rul
     const body = writeBody([{ labels: labels.map(([name, text]) => ({ name, value: text })), samples }]);
     const { service } = cluster.broker(cluster.ids[0] as BrokerId);
     await answerOf(cluster, 'a write', service.write({ body }, { forwarded: false, remoteAddress: '' }));
+    shop.changePackage();
     told.push(...(await news(15)));
   }
   assert.match(told.join('\n'), /^shop: mine[^|\n]*$/);

@@ -94,7 +94,7 @@ function createHost(cluster: World) {
       warn: () => {},
       fileOf: (name) => counterFileAt(`${root}/${name}`),
       systemctl: async (args) =>
-        `Id=a\nUnitFileState=enabled\nType=${args.includes('backup.service') ? 'oneshot' : 'simple'}\nActiveState=${args.includes('crash.service') ? 'failed' : 'inactive'}\n`,
+        `Id=a\nUnitFileState=enabled\nType=${/backup|nftables/.test(args.join()) ? 'oneshot' : 'simple'}\nRemainAfterExit=${args.includes('nftables.service') ? 'yes' : 'no'}\nActiveState=${args.includes('crash.service') ? 'failed' : 'inactive'}\n`,
       reloads: () => reloads,
       rpm: async () => '',
       listContainers: async () => containers,
@@ -158,13 +158,14 @@ test('each change is annotated once, across restarts of the agent and an outage 
   assert.equal(
     all.map(({ change, text }) => `${change}: ${text}`),
     [
+      'image: web was replaced (with the same image)',
       'restart: mariadb.service was restarted',
       'packages: mariadb-server was upgraded from 1:10.11.6-0 to 1:11.4.2-1',
       'boot: The host booted',
       'image: web got a new image (shop:latest, bbb)',
     ],
   );
-  assert.is(all[1]?.atMs, Math.round(upgradedMs));
+  assert.is(all[2]?.atMs, Math.round(upgradedMs));
   assert.equal(await texts(cluster, 'hosts=db-2'), []);
 });
 
@@ -227,6 +228,30 @@ test('a reload and a first start are annotated, but not the starts of a boot', a
   host.reloads['mariadb.service'] = cluster.clock.now();
   await cluster.advance(10_000);
   assert.equal(await texts(cluster), ['The host booted', 'report.service was started', 'mariadb.service was reloaded']);
+});
+
+test('the start of a firewall and a service that is made anew are annotated, but not the next run of a job', async () => {
+  const cluster = await started();
+  const host = createHost(cluster);
+  const made = (name: string, use: 'service' | 'job') => ({
+    id: `${name}-${cluster.clock.now()}`,
+    name,
+    use,
+    image: 'a',
+    imageId: 'a1',
+    createdMs: cluster.clock.now(),
+  });
+  host.containers.push(made('shop', 'service'), made('report', 'job'));
+  host.start();
+  await cluster.advance(10_000);
+  for (const unit of ['nftables.service', 'backup.service']) host.run(unit);
+  await cluster.advance(10_000);
+  host.containers.splice(0, 2, made('shop', 'service'), made('report', 'job'));
+  await cluster.advance(10_000);
+  assert.equal((await texts(cluster)).slice(-2), [
+    'nftables.service was started',
+    'shop was replaced (with the same image)',
+  ]);
 });
 
 test('an agent annotates only its own host, and pushes out only its own changes of the same kind', async () => {

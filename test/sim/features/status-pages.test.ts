@@ -217,16 +217,16 @@ test('a failed deletion leaves the check on its page, or says that the next one 
     return answerOf(
       world,
       'the deletion',
-      removeCheck('inner-job', { ...ports, change }, async () => {}).catch(String),
+      removeCheck('inner-job', { ...ports, change }, async () => {}).then(() => '', String),
     );
   }
   const listed = async () => (await call('GET', 'status-pages/acme'))['checks'];
-  assert.match(String(await failAt('check')), /no leader/);
+  assert.match(await failAt('check'), /no leader/);
   assert.deepEqual(await listed(), PAGE.checks);
-  assert.match(String(await failAt('status page')), /is deleted, but .* Delete it again/);
+  assert.match(await failAt('status page'), /is deleted, but .* Delete it again/);
   await call('DELETE', 'checks/inner-job');
   assert.deepEqual(await listed(), {});
-  assert.match(String(await failAt('')), /there is no check "inner-job"/);
+  assert.match(await failAt(''), /there is no check "inner-job"/);
 });
 
 test.run();

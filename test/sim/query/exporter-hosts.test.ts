@@ -190,7 +190,11 @@ test('the Collector has figures from its default metrics or its shares, and does
   assert.equal(await top(cluster, 'system.filesystem.utilization'), { plain: 0.75 });
   assert.equal([await top(cluster, IN, 'rate'), await top(cluster, READ, 'rate')], [{ plain: 500 }, { plain: 70 }]);
   assert.equal(await top(cluster, IN, 'count'), { plain: 15 });
-  assert.equal(firing(cluster), ['cpu-high busy']);
+  const { alerts } = cluster.broker(door(cluster, 0)).alerts.list();
+  assert.equal(
+    alerts.map(({ rule, hostId }) => `${rule} ${hostId}`),
+    ['cpu-high busy'],
+  );
 
   assert.equal(await top(cluster, 'system.cpu.utilization{state=idle}'), { idle: 0.98, agent: 0.9, busy: 0 });
   assert.equal(await top(cluster, 'system.cpu.time', 'rate'), { plain: 1 });

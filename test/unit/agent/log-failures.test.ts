@@ -1,7 +1,7 @@
 // New kinds of failure: which lines count, when the agent tells them, and which alerts get their lines.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { ANY_CLIENT } from '../../../src/actors/agent/watch/connections/backends.ts';
+import { ANY_CLIENT, ANY_SITE } from '../../../src/actors/agent/watch/connections/backends.ts';
 import { followPrograms } from '../../../src/actors/agent/watch/log-failures/programs.ts';
 import { watchLogFailures } from '../../../src/actors/agent/watch/log-failures/watch-log-failures.ts';
 import { alertFromProto } from '../../../src/core/alerts/alert-log.ts';
@@ -9,6 +9,8 @@ import { limits } from '../../../src/core/base/limits.ts';
 import type { Container } from '../../../src/core/host/containers/container.ts';
 import type { LogSource } from '../../../src/core/host/log-counts.ts';
 import { createFailureCounter } from '../../../src/core/host/log-failures/failure-counter.ts';
+import { type Seen, withBatch } from '../../../src/core/host/log-failures/rise.ts';
+import { withBestLast } from '../../../src/core/host/log-lines/choose-lines.ts';
 import { templateOf } from '../../../src/core/host/log-failures/template.ts';
 import { createExcerpts } from '../../../src/core/alerts/causes/excerpts.ts';
 
@@ -113,6 +115,8 @@ test('successes have none', () => {
   for (const line of [
     'batch done: 12 sent, 0 failed',
     '{"msg":"done","error":null,"failed":0,"status":200}',
+    '{"level":"info","failed":{}}',
+    '{"level":"info","msg":"done","errors":[]}',
     'level=info msg=done err=<nil> timeout=30s',
     'serving /static/error.html',
     'DeprecationWarning: use another function',
@@ -306,6 +310,39 @@ test('the log of a program that serves a judged site is only evidence', async ()
     assert.is(host.run(300, 1).length, host === worker ? 1 : 0);
     assert.is(await host.quoted(), REFUSED);
   }
+});
+
+test('the log of a database is only evidence if its host has a judged site', async () => {
+  for (const sites of [[{ site: 'shop', 'systemd.unit.name': 'nginx.service' }], []]) {
+    const database = startHost({ sites });
+    database.noteBackend(ANY_SITE, 'user-api.service');
+    database.run(120);
+    assert.is(database.run(300, 1).length, 1 - sites.length);
+    assert.is(await database.quoted(), REFUSED);
+  }
+});
+
+test('an error that was usual before explains nothing, unless it becomes a flood', () => {
+  const risenAt = (pauseSeconds: number, text: string) => {
+    let seen: Seen | undefined;
+    for (let at = 40; at < 480; at += 40) seen = withBatch(seen, `cache ${at} failed`, 1, 0, 1_000 * at);
+    for (let at = 480; at < 600; at += pauseSeconds) seen = withBatch(seen, text, 1, 0, 1_000 * at);
+    return seen?.risen.length !== 0;
+  };
+  assert.equal(
+    [risenAt(6, 'cache 1 failed'), risenAt(6, 'cache 1 failed: no space'), risenAt(1, 'cache 1 failed')],
+    [false, true, true],
+  );
+
+  const lines = (...texts: string[]) => texts.map((text, at) => ({ unit: 'shop.service', text, atMs: 50_000 * at }));
+  const usual = [
+    'cannot send report 1',
+    'cannot send report 2',
+    'done',
+    'cannot open the database',
+    'cannot send report 3',
+  ];
+  assert.is(withBestLast(lines(...usual)).at(-1)?.text, 'cannot open the database');
 });
 
 test('a usual kind that comes far more often is told with its newest line, also over a restart', async () => {

@@ -148,6 +148,45 @@ test('a log without durations tells visitors who wait in vain from a browser tha
   assert.match(site.play(60, { clients: 1, change: () => ({ status: 499 }) })[0]?.reason ?? '', /no answer/);
 });
 
+test('visitors on poor links who leave at once are no outage, however many they are, but a page that hangs is', () => {
+  for (const [rate, leaving] of [
+    [1, 0.3],
+    [0.3, 0.5],
+    [5, 0.6],
+  ] as const) {
+    const site = installedTwoMinutesAgo({ rate }, { hasDurations: false });
+    assert.deepEqual(site.play(900, { rate, change: (_, chance) => chance < leaving && { status: 499 } }), []);
+  }
+  const site = installedTwoMinutesAgo({ rate: 2 }, { hasDurations: false });
+  const [told] = site.play(120, { rate: 2, change: ({ path }) => /^\/(?:item|c)/.test(path) && { status: 499 } });
+  assert.match(told?.reason ?? '', /no answer/);
+});
+
+test('a site that only bots ask for is stopped without an alarm, until people come', () => {
+  const bots = (status: number): Traffic => ({
+    rate: 0,
+    extra: (at) => [at % 2 === 0 ? { path: '/robots.txt', agent: '-', status } : { agent: 'Bingbot/2.0', status }],
+  });
+  const site = installedTwoMinutesAgo(bots(200));
+  assert.deepEqual(site.play(600, bots(502)), []);
+  assert.match(site.play(90, DOWN)[0]?.reason ?? '', /502/);
+});
+
+test('a reason names the path that fails, without its ids, and only if the counter may pass on text', () => {
+  const items: Traffic = { change: ({ path }) => path.startsWith('/item/') && { status: 500 } };
+  const reasonOf = (during: Traffic, withText: boolean) =>
+    installedTwoMinutesAgo({}, { withText }).play(120, during)[0]?.reason;
+  assert.equal(reasonOf(items, true), 'fail with 500, mostly at /item/*');
+  assert.equal(reasonOf(items, false), 'fail with 500');
+  assert.equal(reasonOf(DOWN, true), 'fail with 502');
+  const invented: Traffic = { change: (_, chance) => chance < 0.3 && { path: '/call-me', status: 500 } };
+  assert.equal(reasonOf(invented, true), 'fail with 500');
+});
+
+test('a status that a server has invented is not mistaken for the size after it', () => {
+  assert.equal(parseAccessLine('10.0.0.1 - - [01/Jan/2027:10:00:00 +0000] "GET / HTTP/1.1" 555 200')?.status, 555);
+});
+
 test('a front page that has always been missing for some clients is no outage', () => {
   const site = createSiteTraffic(1);
   const atDefaultServer: Traffic = {

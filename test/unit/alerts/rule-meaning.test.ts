@@ -21,6 +21,15 @@ const allOn = () => true;
 const replaced = (rule: object) => replacementOf(writtenRule('mine', rule))?.rules.join() ?? '';
 const fromCluster = (name: string) => ({ name, file: 'kubernetes#team/rules' });
 
+test('the end of a built-in alert names each thing that its beginning names', () => {
+  const thingsIn = (text: string): string[] =>
+    text.match(/\{(?:host|labels\.[\w.]*(?:name|mountpoint|device|id|site|port|runtime))\}/g) ?? [];
+  const lacking = [...builtInRules.values()].flatMap(({ name, message, resolved }) =>
+    resolved === '' ? [] : thingsIn(message).flatMap((thing) => (resolved.includes(thing) ? [] : `${name} ${thing}`)),
+  );
+  assert.equal(lacking, []);
+});
+
 test('a rule replaces the built-in one whose comparison it makes', () => {
   for (const [promql, builtIn] of [
     ['pg_up{port="5432"} == 0', 'postgresql-down'],

@@ -19,7 +19,7 @@ const AGENTS = [
   [/^(?:log\.lines\.\w+|site\.requests)$/, '_total'],
   [/(?:^site\.problem|utilization|progress|load_average\.\w+)$/, '_ratio'],
   [/(?:memory|paging|filesystem)\.(?:usage|in_use|limit|linux\.available|zfs\.arc)$/, '_bytes'],
-  [/(?:uptime|duration|remaining|listen\.wait|problem\.age)$/, '_seconds'],
+  [/(?:uptime|duration|remaining|listen\.wait|problem\.(?:age|calm))$/, '_seconds'],
   [/temperature$/, '_celsius'],
 ] as const;
 
@@ -30,7 +30,7 @@ const OF_PROCESSES =
   /^(?:(?:container|process)\.(?:cpu\.usage|memory\.usage|disk\.io)|process\.(?:limit\.utilization|stuck))$/;
 const OF_LOGS = /^log\.(?:matches|patterns\.ok|failing(?:\.part)?|counts\.(?:ok|stopped)|lines\.(?:read|skipped))$/;
 const OF_SITES =
-  /^(?:site\.(?:requests|errors|duration|sampled|problem(?:\.(?:reason|age|part))?)|tls\.certificate\.expiry)$/;
+  /^(?:site\.(?:requests|errors|duration|sampled|problem(?:\.(?:reason|age|calm|part))?)|tls\.certificate\.expiry)$/;
 
 export const isAgents = (metric: string): boolean =>
   /^(?:systemd?|hw|check|vedette\.agent)\./.test(metric) ||

@@ -78,7 +78,7 @@ function* apply(ports: ApplyPorts, rule: Rule, pass: Pass): Work<{ claims: Claim
     if (phase !== 'inactive' && phase !== 'pending') return undefined;
     const { host, subject } = alert.facts;
     const facts = phase === 'inactive' ? { host, subject, beganMs: moment.now } : alert.facts;
-    const planned = ports.plannedHold?.(rule, facts, phase === 'inactive' ? 0 : heldMs);
+    const planned = ports.plannedHold?.(rule, facts, phase === 'inactive' ? 0 : heldMs, finding.series[0]?.calmMs);
     const hold = holdAlert(alert, holdsOf(finding).concat(planned ?? []));
     return hold !== undefined && hold.untilMs > moment.now ? { ...hold, leftMs: hold.untilMs - moment.now } : undefined;
   }

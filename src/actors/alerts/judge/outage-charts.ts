@@ -15,7 +15,7 @@ import { phaseOfAlert, type WatchedAlert } from './watched-alert.ts';
 
 type Harmful = Pick<
   Alert,
-  'rule' | 'subject' | 'host' | 'ties' | 'severity' | 'state' | 'beganMs' | 'firedMs' | 'value'
+  'rule' | 'subject' | 'host' | 'ties' | 'severity' | 'state' | 'beganMs' | 'firedMs' | 'value' | 'text' | 'textNow'
 >;
 
 type OutageFields = Pick<Alert, 'outageMs' | 'worseMs' | 'toldShare'>;
@@ -40,10 +40,16 @@ interface Watched {
 
 const { joinMs, beginningMs } = limits.alerts.inhibitions.outages;
 
+/** The words that the reasons of checks and of sites share. */
+const FAILURE = /(?<=\b(?:status|fail with) )\d{3}\b|no answer/;
+
 function harmOf(alert: Harmful, outage: Watched): Harm {
   const isCheck = alert.host === '';
   return {
     key: alertId(alert),
+    subject: alertKey(alert),
+    isCheck,
+    failure: FAILURE.exec(alert.textNow || alert.text)?.[0] ?? '',
     rank: rankOf(alert.severity),
     share: isCheck ? 1 : alert.value,
     firedMs: alert.state === 'silenced' ? 0 : alert.firedMs,

@@ -3,8 +3,9 @@
 // Invariants
 //   1. No alert waits for longer than `alerts.plannedMs`, however many changes follow each other.
 //   2. Only an alert that has not fired can wait.
+//   3. When the change has ended, an alert fires before the limit only on evidence that the failure has outlasted the change.
 import { type Alert, type Hold, hostOrSubject } from '../../../core/alerts/alert-log.ts';
-import { checkLagMs } from '../../../core/alerts/inhibitions/ties.ts';
+import { checkLagMs, meansDown } from '../../../core/alerts/inhibitions/ties.ts';
 import type { Rule } from '../../../core/alerts/rules/rule.ts';
 import { watchesOffline } from '../../../core/alerts/send/stand-ins.ts';
 import { cached } from '../../../core/base/cached.ts';
@@ -17,11 +18,15 @@ import type { PlannedChange } from '../../../machines/host-plan.ts';
 import type { AlertContext } from '../context.ts';
 import type { HostPlans } from './host-plans.ts';
 
-/** @param heldMs the observed time for which the alert has been pending. */
+/**
+ * @param heldMs the observed time for which the alert has been pending.
+ * @param calmMs the time since its last bad request, if it is about a site.
+ */
 export type PlannedHold = (
   rule: Rule,
   alert: Pick<Alert, 'host' | 'subject' | 'beganMs' | 'hold'>,
   heldMs: Millis,
+  calmMs?: Millis,
 ) => Hold | undefined;
 
 const { lagMs: usualLagMs } = limits.alerts.inhibitions;
@@ -42,7 +47,7 @@ export function createPlannedHolds(ports: AlertContext, plans: HostPlans): Plann
     const ofWitnesses = witnesses
       .filter(({ state, slow }) => state === 'down' || slow !== undefined)
       .map(({ hostId }) => plans.changesOf(hostId).filter(({ kind }) => kind === 'reboot' || owner === ''))
-      .map((changes) => changes.filter(({ untilMs }) => untilMs > clock.now()));
+      .map((changes) => changes.filter(({ limitMs }) => limitMs > clock.now()));
     return [...plans.changesOf(owner), ...(ofWitnesses.every(({ length }) => length > 0) ? ofWitnesses.flat() : [])];
   }
 
@@ -76,11 +81,25 @@ export function createPlannedHolds(ports: AlertContext, plans: HostPlans): Plann
     return beganMs <= change.failsUntilMs + lagMs || [...ports.recorded().values()].some(isHeld);
   }
 
-  return (rule, alert, heldMs) => {
+  function endOfWait(change: PlannedChange, rule: Rule, subject: string, calmMs = Number.POSITIVE_INFINITY): Millis {
+    const { untilMs, limitMs, endedMs } = change;
+    if (!meansDown(rule) && rule.severity !== 'critical') return limitMs;
+    // Only good requests end the alert of a site, and a quiet one has few.
+    if (rule.about === 'site') return clock.now() - calmMs >= untilMs ? untilMs : limitMs;
+    const check = isAboutCheck(rule) ? ports.checks().get(subject)?.check : undefined;
+    if (check === undefined) return rule.fn === 'last' ? untilMs : Math.min(limitMs, untilMs + rule.windowMs);
+    // Its last result may be from before the end.
+    return Math.min(limitMs, Math.max(untilMs, endedMs + checkLagMs(check)));
+  }
+
+  return (rule, alert, heldMs, calmMs) => {
     const limitMs = plans.limitMs();
     if (!rule.isBuiltIn || rule.forMs >= limitMs) return undefined;
     const all = plans.hosts().size === 0 ? [] : changesOf(rule, hostOrSubject(alert));
-    const changes = [...all.filter((one) => explains(one, rule, alert)), ...whileStarting(alert)];
+    const holds = all
+      .filter((one) => explains(one, rule, alert))
+      .map((one) => ({ text: one.text, untilMs: endOfWait(one, rule, alert.subject, calmMs) }));
+    const changes = [...holds, ...whileStarting(alert)];
     const [change] = changes.sort((a, b) => b.untilMs - a.untilMs);
     if (change === undefined) return undefined;
     const untilMs = Math.round(Math.min(change.untilMs, clock.now() + limitMs - heldMs));

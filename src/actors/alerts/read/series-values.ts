@@ -139,6 +139,9 @@ export function createSeriesDetails(ports: TrackPorts & { readonly warn: (messag
     const ages = rule.ages === '' ? undefined : await lastOf(rule.ages);
     if (ages !== undefined)
       change((one, host) => ({ ...one, ageMs: 1_000 * (relatedTo(one.labels, ages.get(host))?.value ?? 0) }));
+    const calms = rule.calms === '' ? undefined : await lastOf(rule.calms);
+    if (calms !== undefined)
+      change((one, host) => ({ ...one, calmMs: 1_000 * (relatedTo(one.labels, calms.get(host))?.value ?? Infinity) }));
     if (isServiceDown(rule)) change((one, host) => withCondition(one, rule, list.hosts().get(host)?.services));
     const quiet = rule.needsSeenUp ? await neverUp(rule, series, alerted) : undefined;
     const recovered = rule.when === 'above' ? Math.min(0, rule.recover) : rule.recover;

@@ -59,7 +59,7 @@ export async function reduceShards(
 }
 
 /** The result has each group once, and all hosts of a top k. @throws VedetteError like `BrokerHistory.reduce` and `reduceMemory`. */
-export async function reduceWithFiles(reduction: LongReduction, request: ReduceRequest): Promise<PartialResult> {
+async function reduceWithFiles(reduction: LongReduction, request: ReduceRequest): Promise<PartialResult> {
   const { groups, missingThroughMs, isWidened } = await reduceBoth(reduction, request);
   const merged: PartialGroup[] = [];
   function* mergeAll(): Work<void> {

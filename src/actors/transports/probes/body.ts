@@ -5,6 +5,7 @@ import { limits } from '../../../core/base/limits.ts';
 import { sizeText } from '../../../core/base/text/units.ts';
 import { decompress } from '../outgoing/decompress.ts';
 import { pageEndOf, type PageState } from './page-end.ts';
+import { TITLE_BYTES, titleClause } from './page-title.ts';
 import { Down } from './reasons.ts';
 import type { Run } from './run.ts';
 import { createSearch, type TextSearch } from './text-search.ts';
@@ -29,7 +30,8 @@ function searchProblem({ found, isUnreadable }: TextSearch, expect: Expect): str
   return 'page is not UTF-8 and declares no charset, so only ASCII text can be searched';
 }
 
-export async function judgeBody(run: Run, response: IncomingMessage, expect: Expect): Promise<void> {
+/** @param mayQuote true if a reason may have the title of the page. */
+export async function judgeBody(run: Run, response: IncomingMessage, expect: Expect, mayQuote: boolean): Promise<void> {
   const { 'content-length': length, 'content-encoding': encoding = '' } = response.headers;
   const texts = [expect.text, expect.absent].filter((text) => text !== '');
   if (texts.length > 0 && /zstd/i.test(encoding))
@@ -43,6 +45,8 @@ export async function judgeBody(run: Run, response: IncomingMessage, expect: Exp
   const mayBeEndless = length === undefined || Number(length) > bodyBytesMax;
   let [bytes, problem] = [0, ''];
   let cutBy: unknown;
+  const head: Buffer[] = [];
+  const down = (reason: string): Down => new Down(reason + titleClause(Buffer.concat(head), response));
 
   async function* received(): AsyncGenerator<Buffer> {
     try {
@@ -54,9 +58,10 @@ export async function judgeBody(run: Run, response: IncomingMessage, expect: Exp
 
   function take(piece: Buffer): void {
     search.take(piece.subarray(0, bodyBytesMax - bytes));
+    if (mayQuote && texts.length > 0 && bytes < TITLE_BYTES) head.push(piece.subarray(0, TITLE_BYTES));
     bytes += piece.length;
     problem = searchProblem(search, expect);
-    if (search.found.has(expect.absent)) throw new Down(problem);
+    if (search.found.has(expect.absent)) throw down(problem);
     if (!mayBeEndless) return;
     if (piece.length > 0) steps.add(Math.floor(performance.now() / STEP_MS));
     const page: PageState = pageEnd?.(piece) ?? 'whole';
@@ -74,5 +79,5 @@ export async function judgeBody(run: Run, response: IncomingMessage, expect: Exp
   const isLonger = bytes > bodyBytesMax;
   // Some servers state the length before compression.
   if (cutBy !== undefined && !isLonger && bytes !== Number(length)) throw cutBy;
-  if (problem !== '') throw new Down(isLonger ? `${problem} in the first ${sizeText(bodyBytesMax)}` : problem);
+  if (problem !== '') throw down(isLonger ? `${problem} in the first ${sizeText(bodyBytesMax)}` : problem);
 }

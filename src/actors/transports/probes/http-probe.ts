@@ -10,6 +10,7 @@ import { hostOf, lowerCaseNames, portOf, redirectOf, splitCredentials } from '..
 import { judgeBody } from './body.ts';
 import { type Network, openTcp, openTls, type TlsSettings } from './connect.ts';
 import { Cookies } from './cookies.ts';
+import { readTitleClause } from './page-title.ts';
 import { Down } from './reasons.ts';
 import type { Run } from './run.ts';
 
@@ -73,11 +74,16 @@ export async function probeHttp(run: Run, network: Network, tls: TlsSettings, in
       body: body === '' ? undefined : Buffer.from(body),
     });
     const { statusCode: status = 0, headers } = response;
+    // Viewers read the reason, and must not see a page that needs the check's secrets.
+    const mayQuote = status >= 500 || (Object.keys(secrets).length === 0 && input.body === '' && first.search === '');
     if (expectsStatus(input.expect, status)) {
       run.enter('transfer');
-      return judgeBody(run, response, input.expect);
+      return judgeBody(run, response, input.expect, mayQuote);
     }
-    if (!REDIRECTS.has(status) || headers.location === undefined) throw new Down(statusReason(status));
+    if (!REDIRECTS.has(status) || headers.location === undefined) {
+      run.missing = () => statusReason(status);
+      throw new Down(statusReason(status) + (mayQuote ? await readTitleClause(response) : ''));
+    }
     socket.destroy();
     if (redirects === limits.checks.redirectsMax) throw new Down(`more than ${redirects} redirects`);
     await cookies.keep(page, headers);

@@ -12,7 +12,7 @@ export interface TextSearch {
   isUnreadable(): boolean;
 }
 
-function charsetOfTags(head: Buffer): string | undefined {
+export function charsetOfTags(head: Buffer): string | undefined {
   const source = head.toString('latin1', 0, HEAD_BYTES).replace(/<!--.*?(?:-->|$)/gs, '');
   const tags = source.match(/<meta[^<>]*>|^<\?xml[^<>]*>/gi) ?? [];
   // A tag that can be read as ASCII is wrong about UTF-16.

@@ -63,7 +63,7 @@ export const countLogsCommand: Command = {
       run: randomName(),
       hostname: hostname(),
       ownUid: process.getuid?.(),
-      requests: createRequestCounter(),
+      requests: createRequestCounter({ withText: values.switch('journal') }),
       failures: createFailureCounter({ withText: values.switch('journal') }),
       follow: existsSync(`${root}/run/systemd/journal`) ? createJournalFollower() : null,
       findDocker: hasContainers ? findDocker : async () => null,

@@ -84,9 +84,11 @@ export function outagesIn(
       cached(byId, `${hostOfAlert(alert)} ${beginningOf(alert)}`, () => []).push(alert);
 
   const byKey = new Map<string, AgreedAlert[]>();
-  // A pending alert about a thing may be the cause, so the first message names it.
+  // A pending alert about a thing or a resource may be the cause, so the first message names it.
+  const mayExplain = ({ ties, rule }: AgreedAlert): boolean =>
+    !!ties?.things.length || rules.get(rule)?.isAboutUse === true;
   for (const alert of byId.size === 0 ? [] : recent)
-    if ((alert.firedMs > 0 || alert.ties?.things.length) && mayJoin(alert, rules.get(alert.rule)))
+    if ((alert.firedMs > 0 || mayExplain(alert)) && mayJoin(alert, rules.get(alert.rule)))
       for (const key of [hostOfAlert(alert), ...thingKeysOf(alert)]) cached(byKey, key, () => []).push(alert);
   for (const alert of byId.size === 0 ? [] : recent)
     if (alert.state === 'ended' && watchesOffline(rules.get(alert.rule)))

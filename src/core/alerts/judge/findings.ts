@@ -26,6 +26,8 @@ export interface SeriesValue {
   readonly isValueUnknown?: boolean;
   /** The time for which the agent has seen the problem. */
   readonly ageMs?: number;
+  /** The time since the agent last saw it. */
+  readonly calmMs?: number;
   /** Only the rules of Prometheus have them. Then `labels` include those of the rule. */
   readonly annotations?: Labels;
 }

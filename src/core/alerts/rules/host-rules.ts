@@ -2,7 +2,7 @@
 //
 // Invariant: a selector also matches the series of release 0.1.0, and a message can be read without the labels that these lack.
 import { CONFIG_ERROR } from '../../host/scrape-targets/config-series.ts';
-import { type Entries, type Entry, IS_SET, UNIT, withFailure } from './things/entry.ts';
+import { type Entries, type Entry, HIGH_USE, IS_SET, UNIT, withFailure } from './things/entry.ts';
 
 const MOUNT = '{labels.system.filesystem.mountpoint}';
 const DEVICE = '{labels.system.device}';
@@ -38,7 +38,7 @@ export const HOST_RULES: Entries = {
     metric: 'system.cpu.utilization',
     threshold: 0.9,
     recover: 0.8,
-    for: '2m',
+    ...HIGH_USE,
     rests: false,
     words: 'The CPU is more than {share} busy',
     why: 'Above 90 % work begins to wait, and everything on the host becomes slower.',
@@ -47,7 +47,7 @@ export const HOST_RULES: Entries = {
     metric: 'system.memory.utilization',
     threshold: 0.95,
     recover: 0.9,
-    for: '2m',
+    ...HIGH_USE,
     rests: false,
     words: 'More than {share} of the memory is in use',
     why: 'Little is left for caches, and soon the system ends processes to get memory back.',
@@ -174,7 +174,7 @@ export const HOST_RULES: Entries = {
     metric: 'system.network.conntrack.utilization',
     threshold: 0.75,
     recover: 0.65,
-    for: '1m',
+    ...HIGH_USE,
     usedUpAt: 0.98,
     words: 'The table of tracked connections is more than {share} full',
     message: 'The table of connections on {host} is {value} full',
@@ -184,7 +184,7 @@ export const HOST_RULES: Entries = {
     metric: 'system.file_handle.utilization',
     threshold: 0.7,
     recover: 0.6,
-    for: '1m',
+    ...HIGH_USE,
     usedUpAt: 0.98,
     words: "More than {share} of the kernel's file handles are in use",
     message: '{host} uses {value} of its file handles',

@@ -60,6 +60,8 @@ export const NO_MEANING = {
   reasons: '',
   /** The metric of the seconds for which the agent has seen the problem. They count toward `for`. */
   ages: '',
+  /** The metric of the seconds since the agent last saw the problem. */
+  calms: '',
   /**
    * The metric of the things that are wrong, which a person can accept as normal. Its series have the labels of the rule's series, an opaque
    * `part`, and `what` for people. A value above 0 is the level of a part that is wrong. The part `other` stands for many things.
@@ -68,6 +70,8 @@ export const NO_MEANING = {
   parts: '',
   /** The alert tells what clients suffer, and not why. */
   isSymptom: false,
+  /** The alert tells how much of a resource is in use. While it is pending, an outage of its host names it. */
+  isAboutUse: false,
   /** The log lines that its alert gets if no label names a unit. Replicas of all releases must agree, so a released rule keeps its value. */
   logsOf: '' as 'kernel' | 'units' | '',
   /** The thing does no work, although it is not down. */

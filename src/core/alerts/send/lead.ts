@@ -31,10 +31,11 @@ export function leadOf(alert: AgreedAlert, parts: readonly AgreedAlert[], state:
   return { id: alertId(worst), text: worst.textNow || worst.text, isEffect, endedMs: null };
 }
 
-export function leadOfServed(harm: AgreedAlert | undefined, { rules }: SendState): Lead | undefined {
+export function leadOfServed(harm: AgreedAlert | undefined, { rules, titleOf }: SendState): Lead | undefined {
   const rule = rules.get(harm?.rule ?? '');
   if (harm === undefined || rule === undefined || harm.endNote) return undefined;
-  return { id: alertId(harm), text: resolvedText(rule, harm) || harm.text, isEffect: false, endedMs: harm.sinceMs };
+  const text = resolvedText(rule, harm, harm.host === '' ? titleOf?.(harm.subject) : undefined) || harm.text;
+  return { id: alertId(harm), text, isEffect: false, endedMs: harm.sinceMs };
 }
 
 /** The lead of the message about an end that has waited for the visitors. */

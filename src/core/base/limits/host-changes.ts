@@ -34,6 +34,10 @@ export const hostChanges = {
   lateMs: 60_000,
   /** The default of `alerts.plannedMs`. */
   plannedMs: 3 * 60_000,
+  /** What is still down so long after the end of a boot or an installation is told. */
+  afterEndMs: 40_000,
+  /** After a boot, an agent asks systemd this often whether it has ended, for at most `loopMs`. */
+  bootedEveryMs: 3_000,
   /** The announcements that a cluster keeps, and that a broker stores at a time. The oldest are deleted, and agents try again. */
   announcements: { max: 5_000, lengthMax: 2 * MIB },
   announcementsAtOnce: 16,

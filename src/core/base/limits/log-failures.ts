@@ -28,7 +28,7 @@ export const logFailures = {
   errorsKeptMs: 60 * 60_000,
   /** The programs and ports that are remembered behind one web server. */
   backendsMax: 2_000,
-  /** A kind has risen if it comes `riseFactor` times as often as in the rest of `riseWindowMs`, and the logarithm of the odds against chance is `riseEvidence`. */
+  /** A kind has risen if it comes `riseFactor` times as often as in the rest of `riseWindowMs`, and the logarithm of the odds against chance is `riseEvidence`. Without a new wording, it needs `surgeFactor`. */
   riseWindowMs: 10 * 60_000,
   riseFactor: 3,
   riseEvidence: 4.5,

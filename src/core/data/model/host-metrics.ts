@@ -278,6 +278,8 @@ export const hostMetrics = {
   'site.problem.reason': flag,
   /** The time since the first bad request of such a problem. */
   'site.problem.age': gauge('s', 0),
+  /** The time since its last bad request. */
+  'site.problem.calm': gauge('s', 0),
   /** The level of each path of such a problem: the odds that it fails, or its seconds. Further labels: `part`, `what`. */
   'site.problem.part': gauge('', 2),
   /** With `--run-checks`: the result of each run of a check. Label: `check`. */

@@ -4,7 +4,7 @@ import type { Millis } from '../../base/ids.ts';
 import { limits } from '../../base/limits.ts';
 import type { StoredKind } from '../control/document-kind.ts';
 
-const EVENTS = ['shutdown', 'boot', 'installing', 'installed'] as const;
+const EVENTS = ['shutdown', 'boot', 'booted', 'installing', 'installed'] as const;
 export type AnnouncedEvent = (typeof EVENTS)[number];
 
 export const CHANGING_PACKAGES = 'was changing packages';

@@ -29,6 +29,8 @@ const VERBS = {
   looping: ['began to restart again and again', 'began to restart again and again'],
 } as const;
 export type Verb = keyof typeof VERBS;
+/** The detail of a container that was replaced, and has kept its image. */
+export const SAME_IMAGE = '(with the same image)';
 
 /** A package, a container or a unit. Times are by the host's clock. */
 export interface ChangedThing {
@@ -114,6 +116,7 @@ export function changeText(
   const noun = kind === 'packages' ? 'package' : kind === 'image' ? 'container' : 'unit';
   const parts = more > 0 ? [...names, `${more} more ${noun}${more === 1 ? '' : 's'}`] : names;
   const subject = parts.length === 1 ? parts.join() : `${parts.slice(0, -1).join(', ')} and ${parts.at(-1)}`;
+  if (count === 1 && first.detail === SAME_IMAGE) return `${subject} was replaced`;
   const isAlike = things.every(({ verb }) => verb === first.verb);
   return `${subject} ${isAlike ? VERBS[first.verb][Number(count > 1)] : kind === 'packages' ? 'were changed' : VERBS.restarted[1]}`;
 }

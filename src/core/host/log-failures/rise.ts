@@ -13,7 +13,7 @@ export interface Seen {
   readonly text: string;
 }
 
-const { slotMs, riseWindowMs, riseFactor, riseEvidence } = logFailures;
+const { slotMs, riseWindowMs, riseFactor, riseEvidence, surgeFactor } = logFailures;
 
 const shapeOf = (text: string): number => hash32(text.replace(/\d+/g, ''));
 /** The log-likelihood of lines under their own rate. */
@@ -21,13 +21,17 @@ const fitOf = (lines: number, ms: Millis): number => lines && lines * Math.log(l
 
 /** A G-test at the best point of change. Returns the batches since then, or none. @param batches all since `fromMs`, oldest first. */
 function risenPart(batches: readonly Batch[], fromMs: Millis, nowMs: Millis): readonly Batch[] {
+  const firstOfShape = new Map(batches.map(({ shape }, at) => [shape, at] as const).reverse());
+  const lastNew = Math.max(...firstOfShape.values());
   const all = batches.reduce((sum, { lines }) => sum + lines, 0);
   let best = { fit: fitOf(all, nowMs - fromMs) + riseEvidence, at: batches.length };
   let before = 0;
   for (const [at, { atMs, lines }] of batches.entries()) {
     const after = all - before;
     const fit = fitOf(before, atMs - fromMs) + fitOf(after, nowMs - atMs);
-    const isRise = after > 1 && after * (atMs - fromMs) > riseFactor * before * (nowMs - atMs);
+    // The very lines that came before explain nothing, unless they become a flood.
+    const factor = at > lastNew ? surgeFactor : riseFactor;
+    const isRise = after > 1 && after * (atMs - fromMs) > factor * before * (nowMs - atMs);
     if (isRise && fit > best.fit) best = { fit, at };
     before += lines;
   }

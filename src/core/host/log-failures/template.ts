@@ -28,7 +28,7 @@ const WORDS = anyOf(
 /** Such as `0 failed`, `NOERROR`, `"error":null`, and the words in paths, addresses and names of hosts. */
 const NO_FAILURE = anyOf(
   'gi',
-  /(?<![\w:.=-])(?:0 |no[ _-]?|without )(?:err|fail|reject)\w*|\b(?:err|exception|fail|reject|bounce)\w*"?[=:] ?(?:0|null|<?nil|none|false|"")(?![\w.:])/,
+  /(?<![\w:.=-])(?:0 |no[ _-]?|without )(?:err|fail|reject)\w*|\b(?:err|exception|fail|reject|bounce)\w*"?[=:] ?(?:0|null|<?nil|none|false|""|\{\}|\[\])(?![\w.:])/,
   /(?<!input|\bi)[/@][^\s"',]*|(?<![\w.-])(?:[\w-]{1,63}\.){1,9}(?:com|org|net|io|example|test|local)\b/,
 );
 /** The program reports a success, or writes for its developers. */

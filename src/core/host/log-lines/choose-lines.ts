@@ -79,10 +79,12 @@ function findCauses(lines: readonly JournalLine[]): number[] {
 }
 
 /** Lines that differ only in their numbers count as one. */
+const shapeOf = (text: string): string => text.slice(0, HEAD_LENGTH).replace(/\d+/g, '');
+
 function withoutRepeats<T extends { readonly head: string }>(lines: readonly T[]): T[] {
   const seen = new Set<string>();
   return lines.filter(({ head }) => {
-    const shape = head.replace(/\d+/g, '');
+    const shape = shapeOf(head);
     return !seen.has(shape) && seen.add(shape);
   });
 }
@@ -121,9 +123,11 @@ export function chooseLines(lines: readonly JournalLine[]): Line[] {
 /** Moves the line that tells most about a unit's failure to the end. Returns none if none names an error. Brokers have only the text to go by. */
 export function withBestLast(lines: readonly LogLine[]): LogLine[] {
   const sinceMs = (lines.at(-1)?.atMs ?? 0) - RECENT_MS;
+  const survived = new Set(lines.flatMap(({ text, atMs }) => (atMs < sinceMs ? shapeOf(text) : [])));
   const own = lines.filter(
     ({ text, unit, atMs }) =>
       atMs >= sinceMs &&
+      (!survived.has(shapeOf(text)) || GRAVE.test(text)) &&
       !text.startsWith(`${unit}: `) &&
       !NO_NEWS.test(text) &&
       !FRAME.test(text.slice(0, HEAD_LENGTH)),

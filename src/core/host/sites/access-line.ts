@@ -61,6 +61,9 @@ function fromStatus(head: string, gap: string, tail: string): string[] | null {
         figures.findLastIndex((word) => STATUS.test(word)),
       ),
     );
+  // A server may invent a status. It then stands in the usual place, and the size follows.
+  if (/^5\d\d$/.test(after[0] ?? '') && /^\d+$/.test(after[1] ?? '') && !figures.some((word) => STATUS.test(word)))
+    return after;
   for (const words of [after.slice(0, 1), figures, after]) {
     const at = words.findIndex((word) => STATUS.test(word));
     if (at >= 0) return (words === figures ? figures : after).slice(at);

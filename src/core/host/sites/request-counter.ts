@@ -46,7 +46,8 @@ function timeOf(log: Log, text: string, readMs: Millis): Millis {
   return atMs;
 }
 
-export function createRequestCounter(): LineCounter<RequestCounts> {
+/** @param withText true if the counts may name the paths that fail. */
+export function createRequestCounter({ withText = false } = {}): LineCounter<RequestCounts> {
   const sites = new Map<string, SiteTally>();
   const logs = new BoundedMap<string, Log>(2 * limits.max);
   const candidates = new BoundedMap<number, { readonly addresses: Set<number>; answers: number }>(2 * limits.max);
@@ -112,7 +113,7 @@ export function createRequestCounter(): LineCounter<RequestCounts> {
       const standing = name === '' && host !== '' ? standingOf(ofHost, access, isRegular) : 'nameless';
       const key = formerSite(place, access) ?? (standing === 'site' ? ofHost : place + (name || log.name));
       const hasRoom = standing !== 'beyond' && (sites.has(key) || sites.size < limits.max);
-      const site = cached(sites, hasRoom ? key : OTHER_SITES, () => new SiteTally());
+      const site = cached(sites, hasRoom ? key : OTHER_SITES, () => new SiteTally(withText));
       // Behind a proxy, only the user agent tells clients apart. Elsewhere a scanner could change it at will.
       const client = log.regulars.has(address) ? browser : address;
       const request = { atMs: timeOf(log, text, readMs), weight, client, isRegular, ...access };

@@ -9,6 +9,10 @@ import type { Client } from './visitors.ts';
 
 export interface Route extends Pace {
   readonly id: number;
+  /** Its path without anything that may be an id or a secret; '' if no text may leave the counter. */
+  readonly shape: string;
+  /** How often it has served another client than before. */
+  turns: number;
   /** Rises with each success, and stays once it is `MANY`. Until then, refusals between successes lower it. So a login is seldom proven. */
   credit: number;
   /** The answers since the last success, and the time of the first of them. */
@@ -33,6 +37,7 @@ export interface Route extends Pace {
 const PROVEN = 3;
 /** So many answers of one kind are no chance. */
 const MANY = 20;
+const SHAPE_LENGTH_MAX = 60;
 const LONG_POLL_MS = 10_000;
 const STREAM = /poll(?:ing)?\b|\b(?:(?:web)?socket|ws|sse|events|stream|cable|watch=)\b/i;
 const ASKS_TO_WAIT = /[?&][\w-]{0,20}(?:timeout|wait)[\w-]{0,20}=[1-9]/i;
@@ -44,6 +49,15 @@ const pageOf = ({ method, path }: Access): string =>
 
 /** `/p/shoes` gives the hash of `/p/*`. A page at the top stands for itself, because scanners invent most paths there. */
 const parentOf = (page: string): number => hash32(page.replace(/(?<=[^ ]\/)[^/?]+\/?(?:\?.*)?$/, '*'));
+
+/** Only a path that has worked for several clients is named. So no visitor can invent it, and it is nobody's own. */
+export const publicPath = ({ shape, turns }: Route): string => (turns >= PROVEN ? shape : '');
+
+const shapeOf = (path: string): string =>
+  path
+    .replace(/\?.*/, '')
+    .replace(/[^/]+/g, (part) => (/^(?:[a-z_.-]{1,19}|v\d)$/.test(part) ? part : '*'))
+    .slice(0, SHAPE_LENGTH_MAX);
 
 export const isFrontPage = (access: Access): boolean => pageOf(access) === 'GET /';
 const isMissing = ({ status }: Access): boolean => status === 404 || status === 410;
@@ -87,6 +101,11 @@ export class Routes {
   readonly #working = new BoundedMap<number, Route>(sites.rememberedMax);
   readonly #strays = new BoundedMap<number, Route>(sites.rememberedMax);
   readonly #pages = new BoundedMap<number, boolean>(sites.rememberedMax);
+  readonly #namesPaths: boolean;
+
+  constructor(namesPaths: boolean) {
+    this.#namesPaths = namesPaths;
+  }
 
   hasServed(access: Access): boolean {
     return this.#pages.has(hash32(pageOf(access)));
@@ -103,6 +122,8 @@ export class Routes {
     const create = (): Route =>
       this.#strays.get(id) ?? {
         id,
+        shape: this.#namesPaths ? shapeOf(path) : '',
+        turns: 0,
         credit: 0,
         misses: 0,
         missedMs: 0,
@@ -129,6 +150,7 @@ export class Routes {
     route.misses = 0;
     route.streak = null;
     route.refusals = 0;
+    if (route.servedTo !== client) route.turns++;
     route.servedInRow = route.servedTo === client ? route.servedInRow + 1 : 1;
     route.servedTo = client;
     route.servedMs = atMs;

@@ -4,8 +4,9 @@ import { BoundedMap } from '../../base/bounded-map.ts';
 import type { Millis } from '../../base/ids.ts';
 import { sites } from '../../base/limits/sites.ts';
 import type { Access } from './access.ts';
+import { Leavers } from './leavers.ts';
 import { isSlow, learnPace } from './pace.ts';
-import { breakRoute, isFrontPage, isOnlyUser, isStream, type Route, Routes } from './routes.ts';
+import { breakRoute, isFrontPage, isOnlyUser, isStream, publicPath, type Route, Routes } from './routes.ts';
 import type { Harm, Hurt, SiteCounts, Slot, Tally } from './slot.ts';
 import { type Client, Visitors } from './visitors.ts';
 
@@ -22,15 +23,15 @@ const LOOP_REDIRECTS = 5;
 const STEPS_MS = [250, 1_000, 4_000, 16_000];
 /** A browser drops what it no longer needs well within this time. */
 const REAL_WAIT_MS: Millis = 1_000;
-/** If a log has no durations, visitors have waited once a route has served nobody for this long. */
-const DEAD_MS: Millis = 5_000;
 /** A service counts as working for this long after a good answer. It exceeds the usual interval of a check. */
 const LATELY_MS: Millis = 2 * 60_000;
 /** The kernel takes so much of an answer at once. The rest goes at the pace of the client, which may be that of a poor mobile link. */
 const BUFFERED_BYTES = 100_000;
 const BYTES_PER_MS = 100;
-const BOT = /bot\b|crawl|spider/i;
+const BOT = /bot\b|crawl|spider|slurp|externalhit/i;
+const FOR_BOTS = /^\/(?:robots\.txt|(?:app-)?ads\.txt|[\w-]{0,30}sitemap[\w-]{0,30}\.xml)/;
 
+const isBot = ({ agent, path }: Access): boolean => BOT.test(agent) || FOR_BOTS.test(path);
 const isCheck = ({ agent }: Access): boolean => agent.startsWith('vedette');
 /** The name of every browser begins with Mozilla. */
 const isProgram = ({ agent }: Access): boolean => /^(?!Mozilla)[a-z]/i.test(agent);
@@ -38,7 +39,8 @@ const hasWaited = (route: Route, ms: number): boolean => ms >= Math.max(REAL_WAI
 const transferMs = ({ bytes }: Access): Millis => Math.max(0, bytes - BUFFERED_BYTES) / BYTES_PER_MS;
 
 export class SiteTally {
-  readonly routes = new Routes();
+  readonly routes: Routes;
+  readonly #leavers = new Leavers();
   readonly #visitors = new Visitors();
   readonly #redirects = new BoundedMap<number, { inRow: number }>(sites.rememberedMax);
   readonly #totals: Tally = {};
@@ -54,6 +56,10 @@ export class SiteTally {
   hasSuccesses = false;
   lateMs: Millis = 0;
   readMs: Millis = 0;
+
+  constructor(namesPaths: boolean) {
+    this.routes = new Routes(namesPaths);
+  }
 
   #add(key: keyof Tally, amount: number): void {
     const { counts } = this.#slot;
@@ -104,6 +110,7 @@ export class SiteTally {
     const route = this.routes.miss(request, atMs);
     if (isStream(route, request, false) && status === 499) return;
     if (status === 499 && request.ms !== null && !hasWaited(route, request.ms)) return;
+    if (status === 499 && request.ms === null && !this.#leavers.hasWaited(route, atMs)) return;
     this.#hurt('any', `${status}`, route, request);
     if (isRedirect) {
       const inRow = ++this.#redirects.recall(request.client, () => ({ inRow: 0 })).inRow;
@@ -123,7 +130,7 @@ export class SiteTally {
 
   /** Compares a route with itself, because the files of one page can outnumber all uses of its form. */
   #judgeRoute(request: Request, route: Route, client: Client): void {
-    const isVisitor = client.slots > 0 && !BOT.test(request.agent);
+    const isVisitor = client.slots > 0 && !isBot(request);
     if (!isVisitor || !this.routes.hasServed(request) || !this.routes.hasDoneBetter(route, request)) return;
     const proven = breakRoute(route, client, request.atMs, request.weight);
     if (proven === null) return;
@@ -134,6 +141,7 @@ export class SiteTally {
   #serve(request: Request, client: Client): void {
     const { atMs, ms, weight } = request;
     const route = this.routes.serve(request, client, atMs);
+    this.#leavers.noteServed();
     if (isCheck(request)) this.#checkServedMs = atMs;
     else this.#visitors.serve(client, this.#slot.number);
     this.#served = [{ client, atMs }, ...this.#served.filter((one) => one.client !== client)].slice(0, 2);
@@ -152,10 +160,11 @@ export class SiteTally {
     return route.misses > 2 || this.routes.hasServedSibling(request) ? 'unproven' : null;
   }
 
-  /** Returns no harm if the request is caused by its client. */
+  /** Returns no harm if the request is caused by its client, or if no person has made it. */
   #sharedHarms(harm: Harm, request: Request, route: Route, client: Client): Harm[] {
     const visitors = this.#visitors;
     const { status, atMs, isRegular } = request;
+    if (isBot(request)) return [];
     // No route is known to have worked after a restart of the counter, and in a log that has only errors.
     if (harm === 'failed' || (harm === 'unproven' && !this.hasSuccesses)) {
       if (!this.#isOwnFailure(request, route, client)) return [harm];
@@ -163,7 +172,7 @@ export class SiteTally {
       return status === 500 && isOnlyUser(route, client) ? ['lone'] : [];
     }
     if (harm === 'unproven' && visitors.standForAll([client])) return [harm];
-    if (BOT.test(request.agent) || isCheck(request)) return [];
+    if (isCheck(request)) return [];
     const isNews = visitors.turnAway(client, atMs, isFrontPage(request));
     if (harm === 'refused' && visitors.areShutOut(atMs - this.#checkServedMs < LATELY_MS)) return [harm, 'shut'];
     // A tab stays open after its session has ended. A program that is the site's only user has no such excuse.
@@ -173,8 +182,7 @@ export class SiteTally {
 
   /** One client can provoke a 500, meet a limit, or lose its link. It cannot make a backend go away. */
   #isOwnFailure(request: Request, route: Route, client: Client): boolean {
-    const { status, ms, atMs } = request;
-    if (status === 499 && ms === null && atMs - route.missedMs < DEAD_MS) return !this.#visitors.isDue(client);
+    const { status, atMs } = request;
     const last = this.#lastFailed;
     if (last?.client !== client) {
       this.#lastFailed = { client, sinceMs: atMs };
@@ -195,7 +203,18 @@ export class SiteTally {
     const own = route.id.toString(36);
     const id = alike.length < slotRoutesMax || find(own) ? own : '';
     const known = find(id);
-    const hurt = known ?? { harm, mark, route: id, bad: 0, ms: 0, successes: 0, firstMs, lastMs: atMs };
+    const path = id !== '' && harm !== 'any' ? publicPath(route) : '';
+    const hurt = known ?? {
+      harm,
+      mark,
+      route: id,
+      ...(path && { path }),
+      bad: 0,
+      ms: 0,
+      successes: 0,
+      firstMs,
+      lastMs: atMs,
+    };
     if (known === undefined) hurts.push(hurt);
     hurt.bad += weight;
     hurt.ms += (ms ?? 0) * weight;

@@ -1,6 +1,6 @@
 // The requests of one site in a short time. The counter fills slots by the lines' own times, and the agent judges them.
 //
-// Invariant: a slot has no path and no client, only hashes of routes.
+// Invariant: a slot has no client. It has only hashes of routes, unless the counter may pass on text.
 import type { Millis } from '../../base/ids.ts';
 
 /**
@@ -25,6 +25,8 @@ export interface Hurt {
   readonly mark: string;
   /** A hash; '' for the routes for which a slot has no room. */
   readonly route: string;
+  /** Such as `/item/*`. */
+  readonly path?: string;
   bad: number;
   /** The sum of their durations. */
   ms: number;

@@ -8,6 +8,8 @@ import { hurtsOf, isSilent, passTime, prove, takeSlot, totalOf, type Trial } fro
 
 /** The requests of a part. `good` and `ms` belong to `recent`; the three are sums that fade. */
 export interface Part extends Pick<Hurt, 'bad' | 'firstMs' | 'lastMs' | 'successes'> {
+  /** '' if it may not be named. */
+  path: string;
   recent: number;
   good: number;
   ms: number;
@@ -31,6 +33,7 @@ export interface ShownPart {
 const COVERED = 0.7;
 const PART_SHARE = 0.2;
 const UNEXPLAINED_MAX = 30;
+const NAMED_PATHS_MAX = 2;
 const FADING = 0.98;
 /** A path's level is its odds of failing. Beyond these bounds, a change is chance, or no longer matters. */
 const ODDS_MIN = 0.25;
@@ -45,6 +48,7 @@ function notePart(part: Part, hurt: Hurt): void {
   part.good = FADING * part.good + Math.max(0, hurt.successes - part.successes);
   part.recent = FADING * part.recent + hurt.bad;
   part.ms = FADING * part.ms + hurt.ms;
+  part.path ||= hurt.path ?? '';
   part.bad += hurt.bad;
   part.lastMs = hurt.lastMs;
   part.successes = hurt.successes;
@@ -58,7 +62,7 @@ function adopt({ parts }: Trouble, hurts: readonly Hurt[]): boolean {
   if (totalOf(large.flat()).bad < COVERED * bad || parts.size + large.length > sites.partsMax) return false;
   for (const hurt of large.flat()) {
     const { firstMs, lastMs, successes } = hurt;
-    const part = parts.get(partOf(hurt)) ?? { bad: 0, firstMs, lastMs, successes, recent: 0, good: 0, ms: 0 };
+    const part = parts.get(partOf(hurt)) ?? { path: '', bad: 0, firstMs, lastMs, successes, recent: 0, good: 0, ms: 0 };
     notePart(part, hurt);
     parts.set(partOf(hurt), part);
   }
@@ -121,6 +125,15 @@ export function followTrouble(trouble: Trouble, open: Slot | null, nowMs: Millis
   const over = [...parts].filter(([, part]) => isSilent(part, nowMs));
   if (over.length < parts.size || isTold(rest.judgment)) for (const [id] of over) parts.delete(id);
   else if (over.length > 0 && isOfFewRoutes(harm)) dismiss(judgment);
+}
+
+/** Such as `, mostly at /checkout`; '' unless a few known paths explain these troubles. */
+export function pathsText(troubles: readonly Trouble[]): string {
+  const isOfParts = ({ harm, rest, parts }: Trouble): boolean =>
+    parts.size > 0 && harm !== 'shut' && !(rest !== null && isTold(rest.judgment));
+  const paths = [...new Set(troubles.flatMap(({ parts }) => Array.from(parts.values(), ({ path }) => path)))].sort();
+  if (!troubles.every(isOfParts) || paths.includes('') || paths.length > NAMED_PATHS_MAX) return '';
+  return `, mostly at ${paths.join(' and ')}`;
 }
 
 export function shownParts({ harm, judgment, rest, parts }: Trouble): ShownPart[] {

@@ -10,7 +10,7 @@ import type { HostId, Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
 import type { AnnouncedEvent } from '../../../../core/features/annotations/announcement.ts';
 import { parseUnitStates, PROPERTIES } from '../../../../core/host/systemd/unit-state.ts';
-import type { Clock } from '../../../../streams/time/clock.ts';
+import type { Clock, Timer } from '../../../../streams/time/clock.ts';
 import { unlessBusy } from '../../../../streams/time/poll.ts';
 import { repeat } from '../../../../streams/time/repeat.ts';
 import type { MonitorClient } from '../../../base/api/monitor-client.ts';
@@ -19,7 +19,7 @@ import type { CounterFile } from '../host/counter-file.ts';
 import { lastChangeOfRuns } from '../units/runs.ts';
 import type { Systemctl } from '../units/watch-units.ts';
 import { secondsSinceBoot } from './find-boots.ts';
-import { arePackagesLocked, lastChangeOfPackages } from './find-packages.ts';
+import { arePackagesLocked, isRpmLocked, lastChangeOfPackages } from './find-packages.ts';
 import { bootIdOf, modifiedMs, openMemory } from './finder.ts';
 
 export interface AnnouncerPorts extends Omit<AnyBrokerPorts<Pick<MonitorClient, 'announceChange'>>, 'broker'> {
@@ -53,7 +53,7 @@ interface Saved {
   readonly isInstalling?: boolean;
 }
 
-const { announceEveryMs, progressEveryMs, installedAfterMs, leaveMs } = limits.hostChanges;
+const { announceEveryMs, progressEveryMs, installedAfterMs, leaveMs, bootedEveryMs, loopMs } = limits.hostChanges;
 /** The directory in /run that an installed unit touches when a shutdown begins (cli/install/shutdown-unit.ts). */
 export const SHUTDOWN_SIGN = 'vedette-shutdown';
 const RETRY_MS: Millis = 200;
@@ -119,6 +119,20 @@ async function isStoppedByShutdown(ports: AnnouncerPorts): Promise<boolean> {
   return false;
 }
 
+/** Calls `booted` when systemd has started all units of the boot. Without systemd, it never does. */
+function awaitEndOfBoot({ clock, systemctl }: AnnouncerPorts, booted: () => void): Timer {
+  const endAt = clock.monotonic() + loopMs;
+  const ask = unlessBusy(async () => {
+    const hasEnded = /^SystemState=(?:running|degraded)$/m.test(
+      (await systemctl?.(['show', '--property=SystemState'])) ?? '',
+    );
+    if (hasEnded) booted();
+    if (hasEnded || clock.monotonic() > endAt) timer.cancel();
+  });
+  const timer = repeat(clock, bootedEveryMs, ask);
+  return timer;
+}
+
 export function announceChanges(ports: AnnouncerPorts): Announcer {
   const { clock, root = '' } = ports;
   const memory = openMemory<Saved>(ports.file);
@@ -143,8 +157,8 @@ export function announceChanges(ports: AnnouncerPorts): Announcer {
   function lookAtPackages(haveRunsChanged: boolean): void {
     const at = clock.monotonic();
     const changedMs = lastChangeOfPackages(root);
-    // A script of a package may stop a service before the database changes.
-    const isBusy = changedMs !== packagesMs || (haveRunsChanged && !saved.isInstalling && arePackagesLocked(root));
+    // A script of rpm may stop a service before the database changes. dpkg writes first, and apt also takes its lock just to look.
+    const isBusy = changedMs !== packagesMs || (haveRunsChanged && !saved.isInstalling && isRpmLocked(root));
     packagesMs = changedMs;
     if (isBusy) busyAt = at;
     if (isBusy && (!saved.isInstalling || at - announcedAt >= progressEveryMs)) {
@@ -182,6 +196,7 @@ export function announceChanges(ports: AnnouncerPorts): Announcer {
 
   if (before?.shutdownMs !== undefined) outbox.add('shutdown', before.shutdownMs);
   if (hasBooted) outbox.add('boot', bootMs);
+  const booting = hasBooted ? awaitEndOfBoot(ports, () => outbox.add('booted', clock.now())) : null;
   save({});
   clock.defer(look);
   const timer = repeat(clock, announceEveryMs, look);
@@ -192,6 +207,7 @@ export function announceChanges(ports: AnnouncerPorts): Announcer {
       (saved.isInstalling === true && !outbox.isTaken('installing')),
     async leave() {
       timer.cancel();
+      booting?.cancel();
       // The session ends meanwhile.
       const last = broker();
       broker = () => last;

@@ -1,5 +1,7 @@
-// Finds the containers that were made anew from another image. The id of the image counts, because a tag such as `latest` stays.
+// Finds the containers that were made anew: from another image, or a service from the same one, as after a change of its settings.
+// The id of the image counts, because a tag such as `latest` stays.
 import { type Container, lastingName } from '../../../../core/host/containers/container.ts';
+import { SAME_IMAGE } from '../../../../core/features/annotations/host-change.ts';
 import type { Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
 import { type FinderPorts, type Look, openMemory } from './finder.ts';
@@ -16,13 +18,14 @@ export function findImages({ file, found }: FinderPorts, list: ListImages): Look
   return async () => {
     const containers = (await list()).filter(({ imageId, use }) => imageId && use !== 'pod' && use !== 'attached');
     let hasNews = false;
-    for (const { id, name: fullName, image, imageId = '', createdMs: atMs } of containers) {
+    for (const { id, name: fullName, image, imageId = '', createdMs: atMs, use } of containers) {
       const name = lastingName(fullName);
       const [idBefore, imageBefore, imageIdBefore, beforeMs = 0] = seen.get(name) ?? [];
       // Swarm keeps the earlier containers of a task.
       if (id === idBefore || (atMs < beforeMs && containers.some((one) => one.id === idBefore))) continue;
-      if (imageIdBefore !== undefined && imageIdBefore !== imageId) {
-        const detail = image === imageBefore ? `(${image}, ${imageId})` : `(${image}, before ${imageBefore})`;
+      if (imageIdBefore !== undefined && (imageIdBefore !== imageId || use === 'service')) {
+        const images = image === imageBefore ? `(${image}, ${imageId})` : `(${image}, before ${imageBefore})`;
+        const detail = imageIdBefore === imageId ? SAME_IMAGE : images;
         const things = [{ name, verb: 'replaced', detail, atMs: Math.round(atMs) }] as const;
         found({ kind: 'image', key: id, atMs: Math.round(atMs), things, count: 1 });
       }

@@ -87,17 +87,31 @@ const DATABASE_FILES = [
   '/var/lib/dpkg/updates',
   ...RPM_DIRECTORIES.flatMap((path) => RPM_FILES.map((name) => `${path}/${name}`)),
 ];
-const LOCKS = ['/var/lib/dpkg/lock-frontend', ...RPM_DIRECTORIES.map((path) => `${path}/.rpm.lock`)];
+const RPM_LOCKS = RPM_DIRECTORIES.map((path) => `${path}/.rpm.lock`);
 
 /** Changes with each step of an installation. */
 export const lastChangeOfPackages = (root: string): Millis =>
   Math.max(...DATABASE_FILES.map((path) => modifiedMs(root + path)));
 
-/** Call this seldom: reading /proc/locks delays all who take a lock. */
-export function arePackagesLocked(root: string): boolean {
-  const locks = readText(`${root}/proc/locks`);
-  return LOCKS.some((path) => existsSync(root + path) && locks.includes(`:${statSync(root + path).ino} `));
+/** How /proc/locks names a file. On Btrfs and in overlays, `stat` gives another device, of the major number 0. Then only the inode counts. */
+export function lockNameOf(path: string): string {
+  const { dev, ino } = statSync(path, { bigint: true });
+  const major = (dev >> 8n) & 0xfffn;
+  const minor = (dev & 0xffn) | ((dev >> 12n) & 0xfff00n);
+  const device = [major, minor].map((part) => part.toString(16).padStart(2, '0')).join(':');
+  return `${major === 0n ? '' : ` ${device}`}:${ino} `;
 }
+
+/** Call this seldom: reading /proc/locks delays all who take a lock. */
+function isAnyLocked(root: string, paths: readonly string[]): boolean {
+  const present = paths.map((path) => root + path).filter((path) => existsSync(path));
+  const locks = present.length === 0 ? '' : readText(`${root}/proc/locks`);
+  return present.some((path) => locks.includes(lockNameOf(path)));
+}
+
+export const isRpmLocked = (root: string): boolean => isAnyLocked(root, RPM_LOCKS);
+export const arePackagesLocked = (root: string): boolean =>
+  isAnyLocked(root, ['/var/lib/dpkg/lock-frontend', ...RPM_LOCKS]);
 
 export function findRpmChanges(ports: FinderPorts, rpm: Rpm): Look {
   const { root, clock } = ports;

@@ -28,7 +28,12 @@ const RUN_LENGTH = 8;
 const isLasting = (name: string): boolean => lastingUnit(name) === name && !OF_LOGINS.test(name);
 
 function natureOf(shown: string): Nature {
-  if (/^Type=oneshot$|^TriggeredBy=.*\.(?:timer|path)\b/m.test(shown)) return 'job';
+  if (/^TriggeredBy=.*\.(?:timer|path)\b/m.test(shown)) return 'job';
+  // A firewall's unit runs once, and its effect stays.
+  if (/^Type=oneshot$/m.test(shown))
+    return /^RemainAfterExit=yes$/m.test(shown) && !/^UnitFileState=(?:static|transient)$/m.test(shown)
+      ? 'service'
+      : 'job';
   return /^Type=dbus$|^UnitFileState=static$/m.test(shown) && !/^Restart=always$/m.test(shown)
     ? 'on demand'
     : 'service';
@@ -53,7 +58,12 @@ export function findRestarts({ root, clock, file, found, reloads }: FinderPorts,
   /** Without an answer, only a restart that leaves no gap counts. */
   async function isChange(name: string, hasGap: boolean): Promise<boolean> {
     if (!natures.has(name)) {
-      const shown = await systemctl?.(['show', '--property=Type,TriggeredBy,UnitFileState,Restart', '--', name]);
+      const shown = await systemctl?.([
+        'show',
+        '--property=Type,TriggeredBy,UnitFileState,Restart,RemainAfterExit',
+        '--',
+        name,
+      ]);
       if (shown) natures.set(name, natureOf(shown));
     }
     const nature = natures.get(name) ?? 'on demand';
@@ -65,7 +75,9 @@ export function findRestarts({ root, clock, file, found, reloads }: FinderPorts,
     if (atMs !== undefined && clock.now() - atMs < limits.hostChanges.stoppedMs) return;
     ended.delete(name);
     if (atMs === undefined || (natures.get(name) ?? 'service') !== 'service') return;
-    const shown = (await systemctl?.(['show', `--property=${PROPERTIES.join()}`, '--', name, 'shutdown.target'])) ?? '';
+    const shown =
+      (await systemctl?.(['show', `--property=${PROPERTIES.join()},RemainAfterExit`, '--', name, 'shutdown.target'])) ??
+      '';
     const [own = ''] = shown.split('\n\n');
     const [unit, shutdown] = parseUnitStates(shown);
     // A transient unit is gone by now, and has no file.

@@ -2,6 +2,7 @@
 import { remembered } from '../../../../core/base/cached.ts';
 import { PROGRAM_NAME } from '../../../../core/data/model/program.ts';
 import { sourceOfLabels } from '../../../../core/host/log-failures/sources.ts';
+import { familyOf } from '../../../../core/host/services/families.ts';
 import { isPath } from '../../../../core/host/waits/network-tables.ts';
 import type { WebServer } from '../certificates/web-servers.ts';
 import { labelsWith } from '../programs/watch-limits.ts';
@@ -12,6 +13,9 @@ import type { Labels } from './peer-series.ts';
 export type NoteBackend = (front: string, backend: string) => void;
 /** The front of every program that has a listener. */
 export const ANY_CLIENT = '*';
+/** The front of every database. An application may connect to it too briefly to be seen, so it counts for all sites of its host. */
+export const ANY_SITE = '/';
+const DATABASES = ['mysql', 'postgresql', 'pgbouncer', 'mongodb', 'redis', 'memcached', 'elasticsearch'];
 
 const wordsIn = (text: string) => new Set(text.match(/:\d+|(?<=\/\/)[\w.-]+|[\w./-]+(?=:\d)|\/\w[\w./-]+/g));
 const wordsOf = remembered(({ text, logged }: WebServer) => ({ all: wordsIn(text), logged: wordsIn(logged) }));
@@ -28,7 +32,10 @@ export function findBackends(
 ): void {
   const sourceAt = (network: Network, port: string) => sourceOfLabels(ownerOf(network, port)) || `:${port}`;
   for (const own of networks) {
-    for (const port of own.listening.keys()) note(ANY_CLIENT, sourceAt(own, port));
+    for (const port of own.listening.keys()) {
+      note(ANY_CLIENT, sourceAt(own, port));
+      if (DATABASES.includes(familyOf(ownerOf(own, port)[PROGRAM_NAME] ?? ''))) note(ANY_SITE, sourceAt(own, port));
+    }
     // The containers of a pod share their listeners.
     if (own.container !== '' && own.listening.size > 0)
       for (const { labels } of own.processes) note(ANY_CLIENT, sourceOfLabels(labels));

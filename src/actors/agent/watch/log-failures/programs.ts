@@ -5,7 +5,7 @@ import { type Container, lastingName } from '../../../../core/host/containers/co
 import { sourceOfLabels } from '../../../../core/host/log-failures/sources.ts';
 import { OF_CONTAINER } from '../../../../core/host/log-lines/lines.ts';
 import type { Clock } from '../../../../streams/time/clock.ts';
-import { ANY_CLIENT, type NoteBackend } from '../connections/backends.ts';
+import { ANY_CLIENT, ANY_SITE, type NoteBackend } from '../connections/backends.ts';
 
 export interface ProgramPorts {
   readonly clock: Pick<Clock, 'now'>;
@@ -18,7 +18,7 @@ export interface Programs {
   readonly noteBackend: NoteBackend;
   /** Call this once in a slot. */
   refresh(): void;
-  /** True for a web server with a judged site, and for the programs behind it. */
+  /** True for a web server with a judged site, for the programs behind it, and for the databases of its host. */
   servesSite(source: string): boolean;
   isFront(source: string): boolean;
   /** True if it has never been seen with a listener. False for all if the agent does not look for listeners. */
@@ -46,7 +46,8 @@ export function followPrograms({ clock, sites, listContainers }: ProgramPorts): 
         () => {},
       );
       fronts = [...new Set(sites().map(sourceOfLabels))].filter(Boolean);
-      serving = new Set(fronts.flatMap((front) => [front, ...(backends.get(front) ?? [])]));
+      const databases = sites().length === 0 ? [] : [...(backends.get(ANY_SITE) ?? [])];
+      serving = new Set([...fronts.flatMap((front) => [front, ...(backends.get(front) ?? [])]), ...databases]);
       for (const one of containers)
         if (one.ports.split(',').some((port) => serving.has(`:${port}`))) serving.add(sourceOf(one));
     },

@@ -17,6 +17,7 @@ import { type Problem, TERMS, totalOf, type Trial } from '../../../../core/host/
 import {
   followTrouble,
   judgeTrouble,
+  pathsText,
   type ShownPart,
   shownParts,
   type Trouble,
@@ -45,7 +46,9 @@ export interface SiteProblem extends Figure {
   readonly reason: string;
   /** False if the log has only errors, or if only the failing paths were counted. The value is then 1. */
   readonly isShare: boolean;
+  /** The times of its first and its last bad request. */
   readonly firstMs: Millis;
+  readonly lastMs: Millis;
   readonly parts: readonly ShownPart[];
 }
 
@@ -53,7 +56,7 @@ const PROBLEMS: readonly Problem[] = ['failing', 'refused', 'slow'];
 /** For each harm, the one that tells of the same requests. */
 const GRAVER: Partial<Record<Harm, Harm>> = { refused: 'shut', lone: 'failed', broken: 'failed' };
 const NO_TOTAL = { bad: 0, firstMs: 0, lastMs: 0 };
-const NO_PART = { ...NO_TOTAL, successes: 0, recent: 0, good: 0, ms: 0 };
+const NO_PART = { ...NO_TOTAL, path: '', successes: 0, recent: 0, good: 0, ms: 0 };
 const LATE_MS: Millis = 45_000;
 
 function restoreTrial(harm: Harm, saved: Saved, nowMs: Millis): Trial {
@@ -141,12 +144,14 @@ export function problemsOf({ labels, troubles, assumption, lateMs }: Site): Site
     const share = overlap ? worst.shown : others.reduce((sum, one) => sum + one.shown, worst.shown);
     const isShare = assumption === null && told.some(({ harm }) => harm !== 'broken');
     const late = lateMs < LATE_MS ? '' : ' (its server buffers the log, so this is told late)';
+    const { firstMs, lastMs } = totalOf(told.flatMap(({ hurts }) => hurts));
     return {
       labels: sortedLabels({ ...labels, 'site.problem': problem }),
       value: isShare ? Math.max(0.01, Math.min(1, share)) : 1,
       isShare,
-      reason: worst.reason + late,
-      firstMs: totalOf(told.flatMap(({ hurts }) => hurts)).firstMs,
+      reason: worst.reason + pathsText(told) + late,
+      firstMs,
+      lastMs,
       parts: told.flatMap(shownParts),
     };
   });

@@ -30,6 +30,7 @@ function createProblemSeries(saved: unknown) {
   const shares = notableSeries('site.problem', 0.01, saved);
   const reasons = notableSeries('site.problem.reason', 1);
   const ages = notableSeries('site.problem.age', 1);
+  const calms = notableSeries('site.problem.calm', 0);
   const parts = notableSeries('site.problem.part', 0.01);
   const withLabels = ({ labels }: SiteProblem, more: Site['labels']) => sortedLabels({ ...labels, ...more });
   const reasonOf = (one: SiteProblem) =>
@@ -46,6 +47,10 @@ function createProblemSeries(saved: unknown) {
         now,
         problems.map(({ labels, firstMs }) => ({ labels, value: (readMs - firstMs) / 1_000 })),
       );
+      calms.update(
+        now,
+        problems.map(({ labels, lastMs }) => ({ labels, value: Math.max(0, readMs - lastMs) / 1_000 })),
+      );
       parts.update(
         now,
         problems.flatMap((one) =>
@@ -53,7 +58,7 @@ function createProblemSeries(saved: unknown) {
         ),
       );
     },
-    all: [shares, reasons, ages, parts],
+    all: [shares, reasons, ages, calms, parts],
   };
 }
 

@@ -97,7 +97,7 @@ export const OF_CONTAINERS: Entries = {
     about: 'engine',
     words: 'Docker or Podman has crashed or hangs',
     message: 'The container engine {labels.container.runtime} on {host} does not answer',
-    resolved: 'The container engine on {host} answers again',
+    resolved: 'The container engine {labels.container.runtime} on {host} answers again',
     why: "Containers cannot be started or stopped, and their crashes go unnoticed. The agent's log has the error.",
   },
 };

@@ -15,7 +15,8 @@ export const OF_LISTENERS: Entries = sharing(IS_SET, {
     words: 'A program no longer listens, and connections fail since',
     message:
       'Nothing listens on port {labels.port} in {labels.container.name} on {host}, and connections fail: {labels.process.executable.name}: {labels.systemd.unit.name}',
-    resolved: 'Connections to port {labels.port} on {host} no longer fail',
+    resolved:
+      'Connections to port {labels.port} in {labels.container.name} on {host} no longer fail: {labels.process.executable.name}: {labels.systemd.unit.name}',
     why: 'Start its program again. If it has moved, give its clients the new address.',
   },
   'served-certificate-expires': {
@@ -24,7 +25,7 @@ export const OF_LISTENERS: Entries = sharing(IS_SET, {
     words:
       'A certificate that a host serves is in its last 14 days; with a lifetime below 90 days, in its last 9 days and its last quarter',
     message: `${CERTIFICATE} expires on {labels.until}, at port {labels.port}`,
-    resolved: `${CERTIFICATE} was replaced or removed`,
+    resolved: `${CERTIFICATE} was replaced or removed, at port {labels.port}`,
     why: RENEW,
   },
   'served-certificate-expired': {

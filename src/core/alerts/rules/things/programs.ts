@@ -1,5 +1,5 @@
 // The built-in rules about programs, and about the limits of the kernel that stop them.
-import { type Entries, type Entry, IS_SET } from './entry.ts';
+import { type Entries, type Entry, HIGH_USE, IS_SET } from './entry.ts';
 
 const LABELS = '{labels.process.executable.name} in {labels.systemd.unit.name} in {labels.container.name}';
 const PROGRAM = `Program ${LABELS} on {host}`;
@@ -16,10 +16,10 @@ const inState = (state: string) => oneOf('process.stuck', 'process.state', state
 const NEAR_LIMIT: Entry = {
   threshold: 0.9,
   recover: 0.8,
-  for: '2m',
+  ...HIGH_USE,
   means: 'full',
   usedUpAt: 0.97,
-  resolved: '{host} is back at {value} of the limit',
+  resolved: `{host} is back at {value} of ${LIMIT}`,
 };
 const STUCK: Entry = { ...IS_SET, means: 'stuck', about: 'program', resolved: `${PROGRAM} no longer hangs` };
 
@@ -28,6 +28,7 @@ export const OF_PROGRAMS: Entries = {
     ...NEAR_LIMIT,
     metric: ofProgram('RLIMIT_NOFILE'),
     about: 'program',
+    resolved: `${PROGRAM} is back at {value} of its limit on files`,
     words: 'A program uses more than {share} of its limit on open files',
     message: `${PROGRAM} has no room for more files or connections: {value} of its limit`,
     why: 'At its limit it fails with "Too many open files". Look for a leak, or raise LimitNOFILE or `ulimit -n`.',
@@ -37,6 +38,7 @@ export const OF_PROGRAMS: Entries = {
     metric: ofProgram('RLIMIT_NPROC', 'pids.max'),
     words: 'A program uses more than {share} of its limit on processes and threads',
     message: `${PROGRAM} has no room for more processes or threads: {value} of {labels.process.limit.name}`,
+    resolved: `${PROGRAM} is back at {value} of {labels.process.limit.name}`,
     why: 'At its limit, every fork and every new thread fails. Look for a leak, or raise TasksMax (pids.max) or LimitNPROC.',
   },
   'program-stopped': {
@@ -66,7 +68,7 @@ export const OF_PROGRAMS: Entries = {
     about: 'port',
     words: 'A connection has waited more than {n} s for a program to accept it',
     message: `Port {labels.port} on {host} accepts no connections: ${LABELS}`,
-    resolved: 'Clients no longer wait at port {labels.port} on {host}',
+    resolved: `Clients no longer wait at port {labels.port} on {host}: ${LABELS}`,
     why: 'Its program listens, but hangs, or has no free worker or file. Clients wait until they give up. `ss -ltnp` names the program.',
   },
   'host-tasks-full': {

@@ -20,6 +20,7 @@ export const OF_SITES: Entries = {
   'requests-failing': {
     ...SYMPTOM,
     metric: 'site.problem{site.problem=failing}',
+    calms: 'site.problem.calm',
     rests: false,
     severity: 'critical',
     words: 'Far more requests to a site fail than usual',

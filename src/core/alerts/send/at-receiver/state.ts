@@ -24,6 +24,7 @@ export interface SendState extends RoutingState {
   readonly inhibitor: Inhibitor;
   readonly duty: Duty;
   readonly isSilenced: (alert: Selectable) => boolean;
+  readonly titleOf?: (check: string) => string | undefined;
 }
 
 /** The time since the alert has fired. The clock may have been set back. */
