@@ -83,15 +83,17 @@ const text = (expected: string) => ({ expect: { text: expected } });
 
 test.after.each(() => until('no connection is left open', () => connections.open.size === 0));
 
-test('a failed check quotes the title of the page, unless that only repeats the status, or needs a login', async () => {
+test('a failed check quotes the title of the page, unless that only repeats the status, or the check has secrets', async () => {
+  const titles: string[] = [];
   const server = createServer(({ url = '' }, response) => {
-    const [, status, title] = url.split('/').map(decodeURIComponent);
+    const [, status, number] = url.split('/');
+    const title = titles[Number(number)];
     response.writeHead(Number(status), { 'content-type': 'text/html' }).write(`<html><title>\n${title}</title>`);
     if (title !== 'hangs') response.end('</html>');
   });
   await once(server.listen(0, '127.0.0.1').unref(), 'listening');
   const at = (status: number, title: string) =>
-    `http://127.0.0.1:${(server.address() as AddressInfo).port}/${status}/${encodeURIComponent(title)}`;
+    `http://127.0.0.1:${(server.address() as AddressInfo).port}/${status}/${titles.push(title) - 1}`;
   assert.equal(await verdict(at(503, 'Down for maintenance')), 'status 503; the page says "Down for maintenance"');
   assert.equal(
     await verdict(at(500, 'We&#39;re&nbsp;sorry \u001b[1m维护')),
@@ -101,6 +103,8 @@ test('a failed check quotes the title of the page, unless that only repeats the 
   assert.equal(await verdict(at(502, '502 Bad Gateway')), 'status 502');
   assert.match(await verdict(at(200, 'Back soon'), text('Cart')), /; the page says "Back soon"$/);
   assert.doesNotMatch(await verdict(at(200, 'Inbox of Ann'), { ...text('Cart'), headers: { Cookie: 'a=1' } }), /Ann/);
+  for (const status of [404, 500])
+    assert.equal(await verdict(`${at(status, 'No topic hunter22')}/hunter22`), `status ${status}`);
   server.close();
 });
 

@@ -2,6 +2,8 @@
 import { canonicalHost } from '../../../core/features/checks/addresses.ts';
 import { expectsStatus } from '../../../core/features/checks/expect.ts';
 import { type ProbeInput, statusReason } from '../../../core/features/checks/probe.ts';
+import { shownUrl } from '../../../core/features/checks/secrets.ts';
+import { HIDDEN } from '../../../core/features/control/document-kind.ts';
 import { ResponseRepair } from '../../../core/base/net/sloppy-http.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { HOST_LENGTH_MAX, parseUrl, toUrl } from '../../../core/base/net/url.ts';
@@ -49,6 +51,8 @@ function serverOf(url: URL, first: URL, hostHeader = ''): URL {
 export async function probeHttp(run: Run, network: Network, tls: TlsSettings, input: ProbeInput): Promise<void> {
   const { url: first, headers: login } = splitCredentials(input.url);
   const { host: site, ...secrets } = lowerCaseNames({ ...login, ...input.headers });
+  // Viewers read the reason. A page may repeat the check's secrets, or show what they protect.
+  const mayQuote = Object.keys(secrets).length === 0 && input.body === '' && !shownUrl(input.url).includes(HIDDEN);
   const cookies = new Cookies();
   let { method, body } = input;
   let url = first;
@@ -74,8 +78,6 @@ export async function probeHttp(run: Run, network: Network, tls: TlsSettings, in
       body: body === '' ? undefined : Buffer.from(body),
     });
     const { statusCode: status = 0, headers } = response;
-    // Viewers read the reason, and must not see a page that needs the check's secrets.
-    const mayQuote = status >= 500 || (Object.keys(secrets).length === 0 && input.body === '' && first.search === '');
     if (expectsStatus(input.expect, status)) {
       run.enter('transfer');
       return judgeBody(run, response, input.expect, mayQuote);
