@@ -2,10 +2,10 @@
 // loads a few small files instead of a thousand modules, so it starts sooner and holds less code.
 //
 // Each `import()` begins a file of its own, so a process loads only what it uses, and no module twice. Functions keep their names, and
-// src/actors/base/stores/source-maps.ts reads the source maps when there is a stack trace to print. Commands load their bytecode from a
-// cache (code-cache.cjs).
+// src/actors/base/stores/source-maps.ts reads the source maps when there is a stack trace to print. Commands, brokers and dashboards load
+// their bytecode from a cache (code-cache.cjs).
 //
-// Worker threads, the history process, benchmarks and the simulator run from dist/src.
+// The history process and the simulator are in dist/bundle, too. Benchmarks and the threads of a broker run from dist/src.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'rolldown';
@@ -56,11 +56,27 @@ const withPlainExports = {
   },
 };
 
+/** code-cache.cjs runs the files as scripts. These have no `import()`, and their `require` is only a function. */
+const asScripts = {
+  name: 'as-scripts',
+  renderChunk(code, { fileName }) {
+    // No line moves, so the source map stays right.
+    const script = code.replaceAll('await import(', `await require('./code-cache.cjs').importModule(`);
+    const [needsLoader] = /(?<![\w$.`])(?:import\(|require\.).*/.exec(script) ?? [];
+    if (needsLoader !== undefined) throw new Error(`${fileName} cannot run as a script: ${needsLoader}`);
+    return { code: script, map: null };
+  },
+};
+
 const options = {
   ...BUNDLE_OPTIONS,
   plugins: [withoutUnusedMethods, withPlainExports, ...BUNDLE_OPTIONS.plugins],
-  // Tests and benchmarks change limits before the program starts.
-  input: { main: 'src/cli/main.ts', limits: 'src/core/base/limits.ts' },
+  input: {
+    main: 'src/cli/main.ts',
+    history: 'src/actors/storage/history/engine/main.ts',
+    // Tests and benchmarks change limits before the program starts.
+    limits: 'src/core/base/limits.ts',
+  },
   output: {
     dir,
     // CommonJS loads faster than modules, and an `import` of one of Node's own modules loads all of its optional parts.
@@ -71,7 +87,8 @@ const options = {
     sourcemap: 'hidden',
     sourcemapExcludeSources: true,
     comments: false,
-    banner: ({ name, isEntry }) => (isEntry && name === 'main' ? `require('./code-cache.cjs');` : ''),
+    banner: ({ name, isEntry }) =>
+      isEntry && ['main', 'history'].includes(name) ? `require('./code-cache.cjs');` : '',
     // V8 keeps the text of a file. With one character beyond Latin-1, each takes two bytes.
     minify: {
       mangle: { keepNames: true },
@@ -81,7 +98,7 @@ const options = {
   },
 };
 update(join(dir, 'code-cache.cjs'), readFileSync(join(root, 'scripts/setup/code-cache.cjs'), 'utf8'));
-const program = await build(options);
+const program = await build({ ...options, plugins: [asScripts, ...options.plugins] });
 // A thread holds this file in memory, and runs it when the disk hangs (notifications/alarm-thread.ts). So it must load no other.
 const alarm = await build({
   ...options,
@@ -90,5 +107,16 @@ const alarm = await build({
   treeshake: { moduleSideEffects: false },
   output: { ...options.output, codeSplitting: false, sourcemap: false },
 });
-keepOnly(dir, [program, alarm], ['code-cache.cjs']);
+// The simulator consists of modules, because it waits at the top level, and imports the user's scenario files.
+const simulator = await build({
+  ...BUNDLE_OPTIONS,
+  plugins: [withoutUnusedMethods, ...BUNDLE_OPTIONS.plugins],
+  input: {
+    simulator: 'src/cli/scenario-main.ts',
+    'task-worker': 'scenarios/engine/batch/task-worker.ts',
+    'fuzz-worker': 'scenarios/engine/sim/fuzz/fuzz-worker.ts',
+  },
+  output: { ...options.output, format: 'esm', entryFileNames: '[name].js', chunkFileNames: '[name]-[hash].js' },
+});
+keepOnly(dir, [program, alarm, simulator], ['code-cache.cjs']);
 await runNode('scripts/setup/write-code-cache.cjs', dir);

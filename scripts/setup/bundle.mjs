@@ -5,7 +5,7 @@ import { root } from './commands.mjs';
 
 /** These packages look for files beside themselves, or are large and seldom loaded. */
 export const EXTERNAL =
-  /^(?:@duckdb\/|@grpc\/proto-loader|@peculiar\/|acme-client|bufferutil|elkjs|ioredis|nodemailer|piscina|reflect-metadata|tsx|utf-8-validate|yaml)/;
+  /^(?:@duckdb\/|@grpc\/proto-loader|@peculiar\/|acme-client|bufferutil|elkjs|ioredis|nodemailer|piscina|reflect-metadata|tsx|utf-8-validate)/;
 
 /** A module finds other files from its own place. In the bundle, that is still the place of its compiled file. */
 const ownPlaces = {

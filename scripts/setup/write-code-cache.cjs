@@ -1,27 +1,26 @@
 // Loads all commands, and saves the bytecode of their files for code-cache.cjs. The cache fits only the Node.js that runs this script.
+// V8 refuses bytecode that was made with other flags, so brokers and dashboards get a cache of their own.
 //
 //   node scripts/setup/write-code-cache.cjs dist/bundle
-const { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } = require('node:fs');
-const { basename, dirname, join, resolve } = require('node:path');
+const { execFileSync } = require('node:child_process');
+const { mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } = require('node:fs');
+const { join, resolve } = require('node:path');
 
+/** The same as in bin/vedette. */
+const SERVER_FLAGS = ['--max-semi-space-size=32'];
 const bundle = resolve(process.argv[2]);
-const { folder, loadAsUsual, run } = require(join(bundle, 'code-cache.cjs'));
-const HAS_HASH = /-[\w-]{8}\.cjs$/;
-/** A script of node:vm has no `import()`, and its `require` is only a function. */
-const NEEDS_LOADER = /\bimport\(|(?<![\w$.])require\./;
-const scripts = new Map();
 
-require.extensions['.cjs'] = (module, filename) => {
-  const source = readFileSync(filename, 'utf8');
-  const fits = dirname(filename) === dirname(folder) && HAS_HASH.test(filename) && !NEEDS_LOADER.test(source);
-  if (fits) scripts.set(`${basename(filename)}.bin`, run(module, filename, source));
-  else loadAsUsual(module, filename);
-};
+if (process.execArgv.length === 0) {
+  const old = readdirSync(bundle).filter((name) => name.startsWith('cache-'));
+  for (const name of old) rmSync(join(bundle, name), { recursive: true });
+  execFileSync(process.execPath, [...SERVER_FLAGS, __filename, bundle]);
+}
+
+const { folder, collectScripts } = require(join(bundle, 'code-cache.cjs'));
+const scripts = collectScripts();
 
 // Functions are compiled when they first run, so the cache is taken at the end. The folder appears only when it is complete.
 process.on('exit', () => {
-  const old = readdirSync(bundle).filter((name) => name.startsWith('cache-'));
-  for (const name of old) rmSync(join(bundle, name), { recursive: true });
   mkdirSync(`${folder}.new`);
   for (const [name, script] of scripts) writeFileSync(join(`${folder}.new`, name), script.createCachedData());
   renameSync(`${folder}.new`, folder);

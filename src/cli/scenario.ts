@@ -82,7 +82,7 @@ async function runScenario(values: Values): Promise<number> {
       if (other !== action && values.optional(flag) !== undefined)
         throw invalidArgument(flag, `--${flag} works only with vedette scenario ${other}`);
   const args = [action, ...files, `--mode=${mode}`, ...flagsOf(values)];
-  return runProgram('src/cli/scenario-main', args, mode === 'live' ? [] : SIMULATOR_V8);
+  return runProgram('bundle/simulator', args, mode === 'live' ? [] : SIMULATOR_V8);
 }
 
 const flagsOf = (values: Values): string[] =>

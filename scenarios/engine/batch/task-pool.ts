@@ -11,6 +11,9 @@ export interface TaskPool {
   stop(): Promise<void>;
 }
 
+/** The build makes it from task-worker.ts. */
+const THREAD = '../../../bundle/task-worker.js';
+
 type Runner = (task: Task) => Promise<Outcome>;
 
 /** This thread is the first of the `jobs`. The others start only when all are busy, because each must load the brokers' code. */
@@ -21,7 +24,7 @@ export function createTaskPool(jobs: number): TaskPool {
 
   function startThread(): Runner {
     // The Node.js options of this process are not meant for threads.
-    const worker = new Worker(new URL('./task-worker.js', import.meta.url), { execArgv: [] });
+    const worker = new Worker(new URL(THREAD, import.meta.url), { execArgv: [] });
     workers.push(worker);
     return async (task) => {
       worker.postMessage(task);

@@ -67,15 +67,17 @@ test('the files of the bundle export plain properties, which V8 can inline', () 
   assert.ok(getters < files.length / 2, `${files.length} files have ${getters} getters`);
 });
 
-test('V8 accepts the saved bytecode of a command', () => {
+test('V8 accepts the saved bytecode of a command, and that of a server', () => {
   const code = `import { Script } from 'node:vm';
     const { runInThisContext } = Script.prototype;
     Script.prototype.runInThisContext = function () {
-      console.error(this.cachedDataRejected ? 'refused' : 'accepted');
+      console.error(this.cachedDataRejected === false ? 'accepted' : 'missing or refused');
       return runInThisContext.call(this);
     };`;
-  const { stderr } = runAfter(code, ['cluster', '--help']);
-  assert.equal([...new Set(stderr.trim().split('\n'))], ['accepted']);
+  for (const command of ['cluster', 'broker']) {
+    const { stderr } = runAfter(code, [command, '--help']);
+    assert.equal([...new Set(stderr.trim().split('\n'))], ['accepted'], command);
+  }
 });
 
 test('a stack trace names functions and their places in the source code, wherever the program is', () => {

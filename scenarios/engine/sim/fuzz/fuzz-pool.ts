@@ -13,7 +13,7 @@ export interface PoolPorts {
 }
 
 /** If the code is not compiled, the thread must load a TypeScript loader first. */
-const THREAD = import.meta.url.endsWith('.ts') ? './fuzz-thread.mjs' : './fuzz-worker.js';
+const THREAD = import.meta.url.endsWith('.ts') ? './fuzz-thread.mjs' : '../../../../bundle/fuzz-worker.js';
 
 /** Resolves when all seeds have run. @throws Error if a thread has an uncaught error. */
 export async function fuzzAll({ first, last, jobs, options, done, shrinking }: PoolPorts): Promise<void> {

@@ -5,7 +5,9 @@ import type { EngineAnswer } from '../../storage/history/engine/engine-messages.
 import type { EngineProcesses } from '../../storage/history/engine/engine-client.ts';
 
 const isSource = import.meta.url.endsWith('.ts');
-const program = fileURLToPath(new URL(`../../storage/history/engine/main.${isSource ? 'ts' : 'js'}`, import.meta.url));
+const program = fileURLToPath(
+  new URL(isSource ? '../../storage/history/engine/main.ts' : '../../../../bundle/history.cjs', import.meta.url),
+);
 /** Pauses do no harm in the child, and collecting garbage in one go takes the least processor time. */
 const THRIFTY_GC = ['--single-threaded-gc', '--no-incremental-marking'];
 const OUTPUT_KEPT = 4_000;

@@ -27,7 +27,7 @@ export const SIMULATOR_V8 = [
 /**
  * Runs a program of this package in the current directory, with the same terminal.
  *
- * @param path the path of its source file from the root, without the extension
+ * @param path the path of its file in dist, without the extension
  * @param v8 V8 flags
  * @returns the exit code
  * @throws VedetteError FAILED_PRECONDITION if it was not built
