@@ -175,10 +175,10 @@ interface BuiltIn {
 }
 
 function readEntry(name: string, entry: Entry): BuiltIn {
-  const fields = Object.entries({ ...entry, isBuiltIn: true, hasUsualMessage: true });
+  const fields = [...Object.entries(entry), ...Object.entries({ isBuiltIn: true, hasUsualMessage: true })];
   const json = Object.fromEntries(fields.filter(([field]) => !(field in NO_MEANING)));
   const meaning = Object.fromEntries(fields.filter(([field]) => field in NO_MEANING));
-  return { rule: { ...parseStoredRule(name, json), ...meaning }, json, meaning };
+  return { rule: Object.assign(parseStoredRule(name, json), meaning), json, meaning };
 }
 
 export const BUILT_IN: ReadonlyMap<string, BuiltIn> = new Map(

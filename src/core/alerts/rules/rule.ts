@@ -194,11 +194,11 @@ export function parseStoredRule(name: string, written: unknown): Rule {
     ),
   );
   return {
+    name,
     ...NO_MEANING,
     ...declared,
     declared,
     hidesNothing: objectBehind(json) !== null,
-    name,
     promql,
     metric,
     fn: textOf(json, 'fn', 'avg'),
