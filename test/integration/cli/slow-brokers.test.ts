@@ -78,6 +78,8 @@ test('a refused connection fails without waiting', async () => {
 });
 
 test('a command gives up on a silent broker after a minute, and names that time', async () => {
+  // No later test needs the others, and they would take processor time for that minute.
+  for (const { child } of brokers.slice(1)) child.kill('SIGKILL');
   b1?.child.kill('SIGSTOP');
   const commands = ['hosts', 'cluster status', 'doctor'].map((line) => start(line, at(1)));
   for (const { closed, output, timesWaiting } of commands) {
