@@ -1,7 +1,5 @@
 // level: slow
 // An agent that scrapes a service, and whole brokers, on virtual time.
-import { execFileSync } from 'node:child_process';
-import { rmSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createMemoryDisk } from '../../../scenarios/engine/world/memory-disk.ts';
@@ -9,9 +7,6 @@ import { createMemoryProbe } from '../../../scenarios/engine/world/memory-probes
 import type { World } from '../../../scenarios/engine/world/world.ts';
 import { withLosses } from '../../../src/actors/agent/losses.ts';
 import { createSampleBuilder } from '../../../src/actors/agent/sample-builder.ts';
-import { type ScraperPorts, startScraper } from '../../../src/actors/agent/watch/scrape/scraper.ts';
-import { withTargetSync } from '../../../src/actors/agent/watch/scrape/target-sync.ts';
-import { textfilePage } from '../../../src/actors/agent/watch/scrape/textfiles.ts';
 import { startCheckRunner } from '../../../src/actors/agent/watch/checks/runner.ts';
 import { openQueue } from '../../../src/actors/base/stores/queue/queue.ts';
 import { crc32c } from '../../../src/core/base/crc32c.ts';
@@ -23,51 +18,9 @@ import { vedette } from '../../../src/core/data/proto/proto.ts';
 import { createRandom } from '../../../src/streams/random.ts';
 import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 import { answerOf, listHosts, readRows, startAgent, started } from '../../support/scenes.ts';
-import { tempDirectory } from '../../support/temp.ts';
-import { until } from '../../support/until.ts';
+import { hostOf, valuesOf } from '../../support/scraping-host.ts';
 
 const test = suite('scraper');
-
-/** A host whose agent can be started several times, with the same disk. */
-function hostOf(cluster: World, page: string) {
-  const { clock } = cluster;
-  const disk = createMemoryDisk(clock);
-  const warnings: string[] = [];
-  const warn = (message: string) => void warnings.push(message);
-  const service = { page };
-  const identity = { hostId: 'web-1' as HostId, agentId: 'agent-web-1-1' as AgentId };
-  const start = (more: Partial<ScraperPorts> = {}) =>
-    startAgent(cluster, 'web-1', 1, 1_000, {
-      warn,
-      startScraper: (broker) =>
-        withTargetSync(
-          { ...identity, clock, warn, broker, clients: cluster.client, brokers: cluster.addresses, group: '' },
-          () =>
-            startScraper({
-              ...{ clock, warn, broker, clients: cluster.client, random: createRandom('scraper') },
-              ...{ ...identity, version: 'test', intervalMs: 5_000 },
-              targets: [{ job: 'shop', url: 'http://me:secret@shop/metrics' }],
-              async *fetchPage() {
-                if (service.page === '') throw new Error('connection refused');
-                yield await Promise.resolve(service.page);
-              },
-              queue: openQueue({ disk, directory: '/scrapes', clock, crc32c, warn, limits: limits.agent }),
-              ...more,
-            }),
-        ),
-    }).agent;
-  const failingWith = (error: Error): Partial<ScraperPorts> => ({
-    clients: (address) => ({ ...cluster.client(address), write: () => Promise.reject(error) }),
-  });
-  return { start, failingWith, service, warnings };
-}
-
-async function valuesOf(cluster: World, query: string): Promise<string[]> {
-  const path = `/prometheus/api/v1/query?query=${encodeURIComponent(query)}`;
-  const { body } = await answerOf(cluster, query, cluster.fetchJson(`http-${cluster.ids[0]}:1`, path));
-  const json: unknown = body instanceof Uint8Array ? JSON.parse(new TextDecoder().decode(body)) : body;
-  return (json as { data: { result: { value: [number, string] }[] } }).data.result.map(({ value }) => value[1]);
-}
 
 const states = async (cluster: World) => (await listHosts(cluster)).map(({ hostId, state }) => `${hostId} ${state}`);
 
@@ -133,40 +86,6 @@ test('a new scrape waits for those of its service that release 0.2.0 has queued'
   answerOld();
   await cluster.advance(1_000);
   assert.equal(await valuesOf(cluster, 'orders_total'), ['3']);
-  agent.stop();
-});
-
-test('the *.prom files of a directory become series of the host, and a broken one costs only itself', async () => {
-  const cluster = await started(1, 1, 1);
-  const directory = tempDirectory('textfile');
-  const broken = {
-    'half.prom': 'lost 1\nlost{disk="sd',
-    'timed.prom': 'lost 2 1700000000000\n',
-    'latin.prom': Buffer.from('lost{name="\xe4"} 3\n', 'latin1'),
-  };
-  const files = {
-    ...broken,
-    'smart.prom': '# TYPE disk_healthy gauge\ndisk_healthy{disk="sda"} 1\n',
-    'my "backup".prom': '\ufeffbackup_age 7\r\nbackup_size 8',
-    'smart.prom.123': 'lost 4\n',
-  };
-  for (const [name, text] of Object.entries(files)) {
-    writeFileSync(`${directory}/${name}`, text);
-    utimesSync(`${directory}/${name}`, 1_000, 1_000);
-  }
-  execFileSync('mkfifo', [`${directory}/pipe.prom`]);
-  const host = hostOf(cluster, '');
-  const agent = host.start({ targets: [], textfiles: { job: 'textfile', directory } });
-  const becomes = (query: string, expected: string) =>
-    until(`${query} is ${expected}`, async () => {
-      await cluster.advance(1_000);
-      return (await valuesOf(cluster, query)).sort().join() === expected;
-    });
-  await becomes('{__name__=~"disk_.*|backup_.*|lost",instance="web-1",job="textfile"}', '1,7,8');
-  await becomes('{__name__=~"node_textfile_.*"}', '1,1000,1000');
-  assert.match(host.warnings[0] ?? '', '"half.prom" is left out: line 2 is ');
-  for (const name of [...Object.keys(broken), 'pipe.prom', 'smart.prom']) rmSync(`${directory}/${name}`);
-  await becomes('node_textfile_scrape_error or disk_healthy', '0');
   agent.stop();
 });
 
@@ -329,18 +248,6 @@ test('samples of checks that the brokers refuse raise an alert', async () => {
   await cluster.advance(400_000);
   assert.equal(firing(cluster), []);
   agent.stop();
-});
-
-test('a *.prom file is left out if the earlier ones leave no room for it', async () => {
-  const directory = tempDirectory('textfile');
-  writeFileSync(`${directory}/a.prom`, 'first 1\n');
-  writeFileSync(`${directory}/b.prom`, '');
-  truncateSync(`${directory}/b.prom`, limits.scrape.textfileBytesMax);
-  writeFileSync(`${directory}/c.prom`, 'last 1\n');
-  let [page, problem] = ['', ''];
-  for await (const piece of textfilePage(directory, (text) => (problem = text))(() => null)) page += piece;
-  assert.match(page, /first 1\s+last 1/);
-  assert.is(problem, '"b.prom" is left out: it has 16 MiB; all files together may have 16 MiB');
 });
 
 test.run();
