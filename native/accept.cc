@@ -7,7 +7,7 @@
 
 namespace {
 
-napi_value Call(napi_env env, napi_callback_info info) {
+napi_value Accept(napi_env env, napi_callback_info info) {
   size_t count = 1;
   napi_value argument;
   int32_t listener = -1;
@@ -21,7 +21,7 @@ napi_value Call(napi_env env, napi_callback_info info) {
 
 }  // namespace
 
-void AddAccept(napi_env env, napi_value exports) { AddFunction(env, exports, "accept", Call); }
+void AddAccept(napi_env env, napi_value exports) { AddFunction(env, exports, "accept", Accept); }
 
 #else
 

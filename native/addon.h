@@ -1,4 +1,5 @@
 // The parts of the addon. TypeScript code stands in for any part that is missing: src/actors/base/stores/native-functions.ts.
+// All files are compiled as one, so a name in an unnamed namespace must be unique among them.
 #pragma once
 
 #include <node_api.h>

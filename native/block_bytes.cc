@@ -22,12 +22,12 @@ double BlockBytes(const std::string& path) {
   return statfs(path.c_str(), &stats) == 0 ? static_cast<double>(stats.f_frsize) : 0;
 }
 
-void Execute(napi_env, void* data) {
+void ExecuteRequest(napi_env, void* data) {
   auto* request = static_cast<Request*>(data);
   request->bytes = BlockBytes(request->path);
 }
 
-void Complete(napi_env env, napi_status, void* data) {
+void CompleteRequest(napi_env env, napi_status, void* data) {
   auto* request = static_cast<Request*>(data);
   napi_value done = nullptr, receiver = nullptr, bytes = nullptr;
   napi_get_reference_value(env, request->done, &done);
@@ -39,7 +39,7 @@ void Complete(napi_env env, napi_status, void* data) {
   napi_call_function(env, receiver, done, 1, &bytes, nullptr);
 }
 
-napi_value Call(napi_env env, napi_callback_info info) {
+napi_value CallBlockBytes(napi_env env, napi_callback_info info) {
   size_t count = 2;
   napi_value arguments[2];
   napi_typedarray_type type;
@@ -63,14 +63,14 @@ napi_value Call(napi_env env, napi_callback_info info) {
   napi_value name = nullptr;
   napi_create_string_utf8(env, "blockBytes", NAPI_AUTO_LENGTH, &name);
   napi_create_reference(env, arguments[1], 1, &request->done);
-  napi_create_async_work(env, nullptr, name, Execute, Complete, request, &request->work);
+  napi_create_async_work(env, nullptr, name, ExecuteRequest, CompleteRequest, request, &request->work);
   napi_queue_async_work(env, request->work);
   return result;
 }
 
 }  // namespace
 
-void AddBlockBytes(napi_env env, napi_value exports) { AddFunction(env, exports, "blockBytes", Call); }
+void AddBlockBytes(napi_env env, napi_value exports) { AddFunction(env, exports, "blockBytes", CallBlockBytes); }
 
 #else
 

@@ -13,7 +13,7 @@ namespace {
 // The kernel's bound of the error grows until a time service sets it again, and stops here.
 constexpr long kUnknownErrorMicroseconds = 16000000;
 
-napi_value Call(napi_env env, napi_callback_info) {
+napi_value IsClockSynchronized(napi_env env, napi_callback_info) {
   timex clock = {};  // Without modes, the call changes nothing.
   const int state = adjtimex(&clock);
   napi_value result = nullptr;
@@ -44,7 +44,7 @@ napi_value ReadFields(napi_env env, napi_callback_info) {
 }  // namespace
 
 void AddClock(napi_env env, napi_value exports) {
-  AddFunction(env, exports, "isClockSynchronized", Call);
+  AddFunction(env, exports, "isClockSynchronized", IsClockSynchronized);
   AddFunction(env, exports, "kernelClock", ReadFields);
 }
 

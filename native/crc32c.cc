@@ -119,7 +119,7 @@ uint32_t Crc32c(uint32_t seed, const uint8_t* data, size_t length) {
 }
 
 // crc32c(bytes: Uint8Array, seed: number): number
-napi_value Call(napi_env env, napi_callback_info info) {
+napi_value CallCrc32c(napi_env env, napi_callback_info info) {
   size_t count = 2;
   napi_value arguments[2];
   napi_get_cb_info(env, info, &count, arguments, nullptr, nullptr);
@@ -141,4 +141,4 @@ napi_value Call(napi_env env, napi_callback_info info) {
 
 }  // namespace
 
-void AddCrc32c(napi_env env, napi_value exports) { AddFunction(env, exports, "crc32c", Call); }
+void AddCrc32c(napi_env env, napi_value exports) { AddFunction(env, exports, "crc32c", CallCrc32c); }

@@ -10,7 +10,7 @@
 
 namespace {
 
-napi_value Call(napi_env env, napi_callback_info info) {
+napi_value ReadCached(napi_env env, napi_callback_info info) {
   size_t count = 3;
   napi_value arguments[3];
   int descriptor = -1;
@@ -33,7 +33,7 @@ napi_value Call(napi_env env, napi_callback_info info) {
 
 }  // namespace
 
-void AddReadCached(napi_env env, napi_value exports) { AddFunction(env, exports, "readCached", Call); }
+void AddReadCached(napi_env env, napi_value exports) { AddFunction(env, exports, "readCached", ReadCached); }
 
 #else
 

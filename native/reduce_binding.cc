@@ -116,7 +116,7 @@ napi_value ToObject(napi_env env, const vedette::Reduced& reduced) {
   return object;
 }
 
-napi_value Call(napi_env env, napi_callback_info info) {
+napi_value CallReduce(napi_env env, napi_callback_info info) {
   size_t count = kArguments;
   napi_value arguments[kArguments];
   napi_get_cb_info(env, info, &count, arguments, nullptr, nullptr);
@@ -135,4 +135,4 @@ napi_value Call(napi_env env, napi_callback_info info) {
 
 }  // namespace
 
-void AddReduce(napi_env env, napi_value exports) { AddFunction(env, exports, "reduce", Call); }
+void AddReduce(napi_env env, napi_value exports) { AddFunction(env, exports, "reduce", CallReduce); }

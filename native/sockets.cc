@@ -38,7 +38,7 @@ constexpr int kCgroupId = 21;
 // An address of IPv4 is mapped into IPv6, so both kinds of sockets give a peer the same one.
 using Address = std::array<uint32_t, 4>;
 
-struct Task {
+struct Listing {
   uint32_t count_max = 0;
   int error = 0;
   std::vector<double> numbers;
@@ -47,7 +47,7 @@ struct Task {
   napi_async_work work = nullptr;
 };
 
-void AddSocket(Task* task, nlmsghdr* header) {
+void AddSocket(Listing* task, nlmsghdr* header) {
   auto* socket = static_cast<inet_diag_msg*>(NLMSG_DATA(header));
   tcp_info info = {};
   uint64_t cgroup = 0;
@@ -117,8 +117,8 @@ int Dump(uint32_t states, Take take) {
   return error;
 }
 
-void Execute(napi_env, void* data) {
-  Task* task = static_cast<Task*>(data);
+void ExecuteListing(napi_env, void* data) {
+  Listing* task = static_cast<Listing*>(data);
   task->error = Dump(kStates, [task](nlmsghdr* header) {
     if (task->numbers.size() / kFields >= task->count_max) return E2BIG;
     AddSocket(task, header);
@@ -198,14 +198,14 @@ napi_value SocketUser(napi_env env, napi_callback_info info) {
   return user;
 }
 
-void Drop(napi_env env, Task* task) {
+void Drop(napi_env env, Listing* task) {
   if (task->done != nullptr) napi_delete_reference(env, task->done);
   if (task->work != nullptr) napi_delete_async_work(env, task->work);
   delete task;
 }
 
 // Four words for each address, in the order of their places. Most belong to clients, whose text nobody needs.
-std::vector<uint32_t> WordsOf(const Task& task) {
+std::vector<uint32_t> WordsOf(const Listing& task) {
   std::vector<uint32_t> words(4 * task.places.size());
   for (const auto& [address, place] : task.places)
     for (size_t at = 0; at < 4; at++) words[4 * place + at] = ntohl(address[at]);
@@ -221,8 +221,8 @@ bool CopyOut(napi_env env, const std::vector<T>& values, napi_typedarray_type ty
   return napi_create_typedarray(env, type, values.size(), buffer, 0, array) == napi_ok;
 }
 
-void Complete(napi_env env, napi_status status, void* data) {
-  Task* task = static_cast<Task*>(data);
+void CompleteListing(napi_env env, napi_status status, void* data) {
+  Listing* task = static_cast<Listing*>(data);
   napi_value done;
   napi_value receiver;
   napi_value arguments[3];
@@ -238,11 +238,11 @@ void Complete(napi_env env, napi_status status, void* data) {
   napi_call_function(env, receiver, done, count, arguments, nullptr);
 }
 
-napi_value Call(napi_env env, napi_callback_info info) {
+napi_value ListSockets(napi_env env, napi_callback_info info) {
   size_t count = 2;
   napi_value arguments[2];
   napi_get_cb_info(env, info, &count, arguments, nullptr, nullptr);
-  Task* task = new Task;
+  Listing* task = new Listing;
   napi_valuetype last = napi_undefined;
   if (count == 2) napi_typeof(env, arguments[1], &last);
   if (last != napi_function || napi_get_value_uint32(env, arguments[0], &task->count_max) != napi_ok) {
@@ -253,7 +253,7 @@ napi_value Call(napi_env env, napi_callback_info info) {
   napi_value name;
   if (napi_create_string_utf8(env, "listSockets", NAPI_AUTO_LENGTH, &name) != napi_ok ||
       napi_create_reference(env, arguments[1], 1, &task->done) != napi_ok ||
-      napi_create_async_work(env, nullptr, name, Execute, Complete, task, &task->work) != napi_ok ||
+      napi_create_async_work(env, nullptr, name, ExecuteListing, CompleteListing, task, &task->work) != napi_ok ||
       napi_queue_async_work(env, task->work) != napi_ok) {
     Drop(env, task);
     napi_throw_error(env, nullptr, "listSockets: the task could not be started");
@@ -264,7 +264,7 @@ napi_value Call(napi_env env, napi_callback_info info) {
 }  // namespace
 
 void AddSockets(napi_env env, napi_value exports) {
-  AddFunction(env, exports, "listSockets", Call);
+  AddFunction(env, exports, "listSockets", ListSockets);
   AddFunction(env, exports, "listenerLines", ListenerLines);
   AddFunction(env, exports, "socketUser", SocketUser);
 }

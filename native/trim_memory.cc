@@ -10,14 +10,14 @@
 
 namespace {
 
-napi_value Call(napi_env, napi_callback_info) {
+napi_value TrimMemory(napi_env, napi_callback_info) {
   malloc_trim(0);
   return nullptr;
 }
 
 }  // namespace
 
-void AddTrimMemory(napi_env env, napi_value exports) { AddFunction(env, exports, "trimMemory", Call); }
+void AddTrimMemory(napi_env env, napi_value exports) { AddFunction(env, exports, "trimMemory", TrimMemory); }
 
 #else
 

@@ -245,7 +245,7 @@ bool GetArray(napi_env env, napi_value value, napi_typedarray_type wanted, void*
 }
 
 // unpack(bytes: Uint8Array, at: number, end: number, into: Float64Array, from: number, to: number): number
-napi_value Call(napi_env env, napi_callback_info info) {
+napi_value CallUnpack(napi_env env, napi_callback_info info) {
   size_t count = 6;
   napi_value arguments[6];
   napi_get_cb_info(env, info, &count, arguments, nullptr, nullptr);
@@ -271,4 +271,4 @@ napi_value Call(napi_env env, napi_callback_info info) {
 
 }  // namespace
 
-void AddUnpack(napi_env env, napi_value exports) { AddFunction(env, exports, "unpack", Call); }
+void AddUnpack(napi_env env, napi_value exports) { AddFunction(env, exports, "unpack", CallUnpack); }

@@ -70,7 +70,7 @@ int Sync(int descriptor) {
   return 0;
 }
 
-void Execute(napi_env, void* data) {
+void ExecuteWrite(napi_env, void* data) {
   Task* task = static_cast<Task*>(data);
   task->error = Write(task);
   if (task->error != 0) return;
@@ -86,7 +86,7 @@ void Drop(napi_env env, Task* task) {
   delete task;
 }
 
-void Complete(napi_env env, napi_status status, void* data) {
+void CompleteWrite(napi_env env, napi_status status, void* data) {
   Task* task = static_cast<Task*>(data);
   // The task was cancelled before it ran.
   if (status != napi_ok && task->error == 0) task->error = ECANCELED;
@@ -117,7 +117,7 @@ bool ReadChunks(napi_env env, napi_value list, std::vector<iovec>* chunks) {
   return true;
 }
 
-napi_value Call(napi_env env, napi_callback_info info) {
+napi_value WriteDurably(napi_env env, napi_callback_info info) {
   size_t count = 4;
   napi_value arguments[4];
   napi_get_cb_info(env, info, &count, arguments, nullptr, nullptr);
@@ -134,7 +134,7 @@ napi_value Call(napi_env env, napi_callback_info info) {
   if (napi_create_string_utf8(env, "writeDurably", NAPI_AUTO_LENGTH, &name) != napi_ok ||
       napi_create_reference(env, arguments[3], 1, &task->done) != napi_ok ||
       napi_create_reference(env, arguments[1], 1, &task->held) != napi_ok ||
-      napi_create_async_work(env, nullptr, name, Execute, Complete, task, &task->work) != napi_ok ||
+      napi_create_async_work(env, nullptr, name, ExecuteWrite, CompleteWrite, task, &task->work) != napi_ok ||
       napi_queue_async_work(env, task->work) != napi_ok) {
     Drop(env, task);
     napi_throw_error(env, nullptr, "writeDurably: the task could not be started, nothing was written");
@@ -144,7 +144,7 @@ napi_value Call(napi_env env, napi_callback_info info) {
 
 }  // namespace
 
-void AddWriteDurably(napi_env env, napi_value exports) { AddFunction(env, exports, "writeDurably", Call); }
+void AddWriteDurably(napi_env env, napi_value exports) { AddFunction(env, exports, "writeDurably", WriteDurably); }
 
 #else
 

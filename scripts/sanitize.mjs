@@ -24,7 +24,8 @@ if (compiler === undefined) {
   process.exit(0);
 }
 const sanitizers = ['-fsanitize=address,undefined', '-fno-sanitize-recover=all'];
-const options = ['-O1', '-g1', '-fno-omit-frame-pointer', ...sanitizers];
+// The optimizer would take longer than the tests, and could remove a wrong access before it is checked.
+const options = ['-O0', '-g1', '-fno-omit-frame-pointer', ...sanitizers];
 await compileAddon(compiler, addon, options).catch((error) => fail(error.message));
 
 const libraries = ['libasan.so', 'libubsan.so'].map((name) =>

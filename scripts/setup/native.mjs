@@ -23,7 +23,9 @@ export async function compileAddon(compiler, output, options) {
   const platform = process.platform === 'darwin' ? ['-undefined', 'dynamic_lookup'] : [];
   const temporary = join(root, `${output}.${process.pid}`);
   const sources = fs.readdirSync(join(root, 'native')).filter((name) => name.endsWith('.cc'));
-  const paths = sources.sort().map((name) => `native/${name}`);
+  // All files form one translation unit, because the standard headers take longer to compile than most of them.
+  const parts = sources.filter((name) => name !== 'addon.cc').sort();
+  const paths = [...parts.flatMap((name) => ['-include', `native/${name}`]), 'native/addon.cc'];
   try {
     await run(compiler, [...options, ...flags, ...headers, ...platform, '-o', temporary, ...paths]);
     fs.renameSync(temporary, join(root, output));
