@@ -46,7 +46,14 @@ async function writeTypes() {
   const folder = join(root, 'dist/src');
   const names = fs.existsSync(folder) ? fs.readdirSync(folder, { recursive: true }) : [];
   for (const name of names) if (name.endsWith('.d.ts')) fs.rmSync(join(folder, name));
-  await runNode('node_modules/typescript/bin/tsc', '-p', 'tsconfig.client.json');
+  // Each further thread would infer the types of the schemas again.
+  await runNode('node_modules/typescript/bin/tsc', '-p', 'tsconfig.client.json', '--singleThreaded');
+}
+
+/** The step `types` may read the file meanwhile, so it must appear whole. */
+async function writeMessageTypes() {
+  await runNode('node_modules/protobufjs-cli/bin/pbts', '-o', 'gen/proto.new', 'gen/proto.js');
+  fs.renameSync(join(root, 'gen/proto.new'), join(root, 'gen/proto.d.ts'));
 }
 
 const WITHOUT_ADDON =
@@ -140,12 +147,12 @@ export const STEPS = {
     needs: ['generate'],
     inputs: ['proto'],
     outputs: ['gen/proto.d.ts'],
-    act: () => runNode('node_modules/protobufjs-cli/bin/pbts', '-o', 'gen/proto.d.ts', 'gen/proto.js'),
+    act: writeMessageTypes,
   },
   types: {
     what: "writing the client's types",
-    needs: ['typescript', 'services', 'message-types'],
-    inputs: ['src', 'proto', 'tsconfig.json', 'tsconfig.client.json'],
+    needs: ['typescript', 'services'],
+    inputs: ['src', 'tsconfig.json', 'tsconfig.client.json'],
     outputs: ['dist/src/client/node.d.ts'],
     act: writeTypes,
   },
