@@ -26,7 +26,6 @@ export default ({ production = false }) => ({
     ...ships.map((path) => `${path}!`),
     'scripts/*.mjs',
     'scripts/setup/{main,build-program,build-tests}.mjs',
-    'scripts/reference/man.ts',
     'scripts/services/main.ts',
     'test/run.ts',
     'test/compatibility/record-*.ts',

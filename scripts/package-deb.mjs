@@ -68,7 +68,7 @@ export function buildDeb({ root, home, archives, version, cpu, level, run }) {
   symlinkSync('../lib/vedette/bin/vedette', place('usr/bin/vedette'));
   for (const [shell, path] of Object.entries(COMPLETIONS))
     writeFileSync(place(path), run(join(root, 'bin/vedette'), ['completion', shell], root));
-  const pages = JSON.parse(run(process.execPath, ['--import', 'tsx', 'scripts/reference/man.ts'], root));
+  const pages = JSON.parse(run(process.execPath, ['scripts/package-man.mjs'], root));
   for (const [name, text] of Object.entries(pages)) writeZipped(`usr/share/man/man1/${name}.1`, text);
   writeFileSync(place('usr/share/doc/vedette/copyright'), COPYRIGHT);
   writeZipped('usr/share/doc/vedette/changelog', changelogText(version));

@@ -31,10 +31,11 @@ import { parseArgs } from 'node:util';
 import { packClient } from './package-client.mjs';
 import { buildDeb } from './package-deb.mjs';
 import { writeNotices } from './package-notices.mjs';
+import { installLocked } from './setup/packages.mjs';
 import { setUp } from './setup.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+const { version, files } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 
 const PLATFORMS = ['linux-x64', 'linux-arm64'];
 const THIS_PLATFORM = `${process.platform}-${process.arch}`;
@@ -67,33 +68,22 @@ const work = mkdtempSync(join(tmpdir(), 'vedette-package-'));
 process.on('exit', () => rmSync(work, { recursive: true, force: true }));
 process.on('SIGINT', () => process.exit(130));
 
-if (nodes.size > 0) run('npm', ['pack', '--silent', '--ignore-scripts', '--pack-destination', work], root);
-const program = join(work, readdirSync(work).find((name) => name.endsWith('.tgz')) ?? '');
 mkdirSync(archives, { recursive: true });
-for (const [platform, node] of nodes) build(platform, node);
+for (const [platform, node] of nodes) await build(platform, node);
 const client = await packClient({ root, home: join(work, 'client'), archives, run });
 process.stdout.write(`${client}  ${Math.ceil(statSync(client).size / 1024)} KiB\n`);
 writeChecksums();
 
-function build(platform, node) {
+async function build(platform, node) {
   const [os, cpu] = platform.split('-');
   const place = join(work, platform);
   const home = join(place, 'vedette');
-  unpack(program, home);
+  copyProgram(home);
 
   say(platform, 'dependencies');
-  cpSync(join(root, 'package-lock.json'), join(home, 'package-lock.json'));
-  const only = [
-    '--omit=dev',
-    '--ignore-scripts',
-    '--no-audit',
-    '--no-fund',
-    `--os=${os}`,
-    `--cpu=${cpu}`,
-    '--libc=glibc',
-  ];
-  run('npm', ['ci', ...only], home);
-  rmSync(join(home, 'package-lock.json'));
+  await installLocked(home, ['--omit=dev', '--ignore-scripts', `--os=${os}`, `--cpu=${cpu}`, '--libc=glibc']);
+  // Both lists have the address of the registry, which may be private.
+  for (const list of ['package-lock.json', 'node_modules/.package-lock.json']) rmSync(join(home, list));
   writeNotices(home);
   prune(join(home, 'node_modules'));
   // The addon was compiled for this machine. Without it, the same code runs in TypeScript.
@@ -122,6 +112,19 @@ function build(platform, node) {
   say(platform, 'Debian package');
   const deb = buildDeb({ root, home, archives, version, cpu, level, run });
   process.stdout.write(`${deb}  ${mebibytes(statSync(deb).size)}\n`);
+}
+
+/** Copies what `npm pack` would take. That command needs longer than all the rest of an archive. */
+function copyProgram(home) {
+  const patterns = ['package.json', 'LICENSE', 'README*', ...files].join(' ');
+  // The shell expands the patterns. Without a compiler, the addon is missing.
+  const paths = run('sh', ['-c', `for path in ${patterns}; do [ ! -e "$path" ] || echo "$path"; done`], root);
+  const archive = join(work, 'program.tar');
+  // Like npm, it leaves out hidden files, such as the `.env` of an example, and lets everybody read the rest.
+  const flags = ['--exclude=.*', '--exclude=node_modules', '--mode=go=u-w', '--hard-dereference'];
+  run('tar', [...flags, '-cf', archive, ...paths.trim().split('\n')], root);
+  mkdirSync(home, { recursive: true });
+  run('tar', ['-xpf', archive, '-C', home], root);
 }
 
 /** In the form that `sha256sum --check` reads. */

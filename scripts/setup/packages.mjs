@@ -87,17 +87,13 @@ function withAddresses(packages, registry) {
   return Object.fromEntries(entries);
 }
 
-async function installIn(folder, names) {
-  const project = { name: 'some-packages', allowScripts: manifest.allowScripts };
-  for (const kind of KINDS)
-    project[kind] = Object.fromEntries(Object.entries(manifest[kind]).filter(([name]) => names.includes(name)));
-  fs.writeFileSync(join(folder, 'package.json'), JSON.stringify(project));
-  if (fs.existsSync(join(root, '.npmrc'))) fs.copyFileSync(join(root, '.npmrc'), join(folder, '.npmrc'));
+/** Gives the project in the folder our lock file, and runs `npm ci` there with these flags. */
+export async function installLocked(folder, flags) {
   function installFrom(packages) {
     fs.writeFileSync(join(folder, 'package-lock.json'), JSON.stringify({ ...lock, packages }));
     // By default, npm waits more than a minute for a registry that does not respond.
     const retries = ['--fetch-retry-mintimeout=1000', '--fetch-retry-maxtimeout=8000'];
-    return npm(['ci', '--include=dev', '--no-audit', '--no-fund', ...retries], folder);
+    return npm(['ci', ...flags, '--no-audit', '--no-fund', ...retries], folder);
   }
   const registry = (await npm(['config', 'get', 'registry', '--silent'], folder)).trim();
   try {
@@ -107,6 +103,15 @@ async function installIn(folder, names) {
     // A mirror may keep its archives at other addresses.
     await installFrom(lock.packages);
   }
+}
+
+async function installIn(folder, names) {
+  const project = { name: 'some-packages', allowScripts: manifest.allowScripts };
+  for (const kind of KINDS)
+    project[kind] = Object.fromEntries(Object.entries(manifest[kind]).filter(([name]) => names.includes(name)));
+  fs.writeFileSync(join(folder, 'package.json'), JSON.stringify(project));
+  if (fs.existsSync(join(root, '.npmrc'))) fs.copyFileSync(join(root, '.npmrc'), join(folder, '.npmrc'));
+  await installLocked(folder, ['--include=dev']);
 }
 
 /** Moves the packages that we lack, with their commands. The list is written last, so that it names only whole packages. */

@@ -4,7 +4,7 @@
 // compile: never
 // The life of a server under a real systemd: installed from the last release, upgraded by the package, and restored on another machine.
 import { execFile } from 'node:child_process';
-import { chmodSync, readFileSync } from 'node:fs';
+import { chmodSync, readdirSync, readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -32,10 +32,23 @@ await Promise.all([
   here(process.execPath, 'scripts/package.mjs', `linux-${process.arch}`, '--level', '1', '--out', `${work}/new`),
 ]);
 chmodSync(work, 0o755);
+
+/** Each of lintian's checks visits ten thousand files. These can only warn, or find what scripts/debian/lintian-overrides allows. */
+function checksWithoutErrors(): string[] {
+  const folder = '/usr/share/lintian/tags';
+  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.tag'));
+  const tags = names.map((name) => readFileSync(`${folder}/${name}`, 'utf8'));
+  const checkOf = (tag: string) => /^Check: (\S+)/m.exec(tag)?.[1] ?? [];
+  const errors = tags.filter((tag) => /^Severity: error$/m.test(tag) && !/^Tag: embedded-library$/m.test(tag));
+  const needed = new Set(errors.flatMap(checkOf));
+  return [...new Set(tags.flatMap(checkOf))].filter((check) => !needed.has(check));
+}
+
 // It takes a minute, so it runs beside the other tests. It exits with 2 if it finds an error.
-const lintian = here('nice', 'lintian', '--allow-root', `${work}/new/${DEB}`).then(
+const leftOut = `--dont-check-part=${checksWithoutErrors().join()}`;
+const lintian = here('nice', 'lintian', '--allow-root', leftOut, `${work}/new/${DEB}`).then(
   () => '',
-  ({ stdout }) => stdout,
+  ({ stdout, message }) => stdout || message,
 );
 
 const shared = {

@@ -1,10 +1,13 @@
 // Prints the man pages of the Debian package as JSON, by their names. They are made from the declarations of the commands.
-import { loadDeclarations } from '../../src/cli/commands.ts';
-import { type Command, type Flag, flagsOf, usageOf } from '../../src/cli/common/flags.ts';
-import { programVersion } from '../../src/cli/common/process/process.ts';
+
+// These modules exist only after the set-up. Their sources would take several times as long to load.
+const built = (path) => import(new URL(`../dist/src/cli/${path}`, import.meta.url).href);
+const { loadDeclarations } = await built('commands.js');
+const { flagsOf, usageOf } = await built('common/flags.js');
+const { programVersion } = await built('common/process/process.js');
 
 /** A line that begins with a dot or a quote would be a request, and a plain hyphen cannot be pasted into a shell. */
-const escaped = (text: string): string =>
+const escaped = (text) =>
   text
     .replaceAll('\\', '\\e')
     .replaceAll('-', '\\-')
@@ -12,23 +15,23 @@ const escaped = (text: string): string =>
     .replaceAll('…', '...')
     .replace(/^\./gm, '\\&.');
 
-const nameOf = ({ name }: Command): string => `vedette-${name.replaceAll(' ', '-')}`;
-const entry = (term: string, text: string): string => `.TP\n.B ${escaped(term)}\n${escaped(text)}`;
+const nameOf = ({ name }) => `vedette-${name.replaceAll(' ', '-')}`;
+const entry = (term, text) => `.TP\n.B ${escaped(term)}\n${escaped(text)}`;
 
-function page(name: string, summary: string, sections: Readonly<Record<string, string>>): [string, string] {
+function page(name, summary, sections) {
   const head = `.TH ${name.toUpperCase()} 1 "" "vedette ${programVersion()}"\n.ad l\n.nh`;
   const all = Object.entries({ NAME: `${name} \\- ${escaped(summary)}`, ...sections });
   const texts = all.flatMap(([title, text]) => (text === '' ? [] : `.SH ${title}\n${text}`));
   return [name, `${[head, ...texts].join('\n')}\n`];
 }
 
-function option([name, flag]: readonly [string, Flag]): string {
+function option([name, flag]) {
   const preset = flag.defaultText?.replaceAll('`', '') ?? flag.default;
   const note = flag.required === true ? ' (required)' : preset === undefined ? '' : ` (default ${preset})`;
   return entry(`--${name} ${flag.value ?? ''}`.trim(), flag.help + note);
 }
 
-const commandPage = (command: Command) =>
+const commandPage = (command) =>
   page(nameOf(command), command.summary, {
     SYNOPSIS: escaped(usageOf(command)),
     DESCRIPTION: escaped(command.details ?? ''),
