@@ -1,10 +1,10 @@
-// Builds older commits for tests, and keeps each in `~/.cache/vedette/releases/COMMIT`, for all checkouts.
+// Builds older commits for tests, and keeps each in a directory below `~/.cache/vedette/releases`, for all checkouts.
 //
-// Invariant: a directory with that name is a whole build. It is made under another name, and then renamed.
+// Invariant: a directory without a dot in its name is a whole build. It is made under another name, and then renamed.
 import { execFile, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -40,26 +40,33 @@ function findCommit(name) {
   );
 }
 
-/** If this checkout has all packages of the other one, hard links save an installation. They outlast an update of our packages. */
+/** Most packages are those of this checkout. Hard links save their installation, and outlast an update of ours. */
 async function sharePackages(directory) {
-  const packagesOf = (checkout) => JSON.parse(readFileSync(join(checkout, 'package-lock.json'), 'utf8')).packages;
-  const ours = packagesOf(THIS_VERSION);
-  const isShared = ([path, { integrity }]) => path === '' || ours[path]?.integrity === integrity;
-  if (!Object.entries(packagesOf(directory)).every(isShared)) return;
+  const ours = join(THIS_VERSION, 'node_modules');
   const packages = join(directory, 'node_modules');
-  // On another file system, the set-up installs them.
-  await run('cp', ['-al', `${join(THIS_VERSION, 'node_modules')}/.`, packages]).catch(() => remove(packages));
+  try {
+    await run('cp', ['-al', `${ours}/.`, packages]);
+  } catch {
+    // On another file system, the set-up installs them.
+    return remove(packages);
+  }
   // The cache says which steps of the set-up are done, so each checkout needs its own.
   remove(join(packages, '.cache'));
+  // npm replaces the packages that differ. It writes only this list in place, which would change ours through a link.
+  const list = '.package-lock.json';
+  remove(join(packages, list));
+  cpSync(join(ours, list), join(packages, list));
+  const flags = ['--include=dev', '--ignore-scripts', '--no-save', '--no-audit', '--no-fund', '--prefer-offline'];
+  await run('npm', ['install', ...flags, '--prefix', directory], directory);
 }
 
 /** The tests open no page, so the pages are left out. */
-async function build(commit) {
+async function build(commit, directory, hasAddon) {
   console.log(`building ${git('log', '-1', '--format=%h %s', commit).stdout.trim()}`);
   mkdirSync(CACHE, { recursive: true });
   // A build that was killed has left its draft.
-  for (const name of readdirSync(CACHE)) if (name.startsWith(`${commit}.`)) remove(join(CACHE, name));
-  const draft = mkdtempSync(join(CACHE, `${commit}.`));
+  for (const name of readdirSync(CACHE)) if (join(CACHE, name).startsWith(`${directory}.`)) remove(join(CACHE, name));
+  const draft = mkdtempSync(`${directory}.`);
   const archive = `${draft}.tar`;
   await run('git', ['archive', '--output', archive, commit], THIS_VERSION);
   await run('tar', ['-xf', archive], draft);
@@ -67,8 +74,9 @@ async function build(commit) {
   await sharePackages(draft);
   // Releases before 0.5.0 refuse this step.
   const services = existsSync(join(draft, 'scripts/services')) ? ['services'] : [];
-  await run(process.execPath, ['scripts/setup.mjs', 'generate', ...services, 'native', 'program'], draft);
-  renameSync(draft, join(CACHE, commit));
+  const native = hasAddon ? ['native'] : [];
+  await run(process.execPath, ['scripts/setup.mjs', 'generate', ...services, ...native, 'program'], draft);
+  renameSync(draft, directory);
 }
 
 /** Waits until no other process has the lock. It is an abstract socket, so the kernel releases it if its process is killed. */
@@ -86,13 +94,16 @@ async function lock(directory) {
   }
 }
 
-/** @param name a version, a tag or a commit. @returns the directory of its build, which other tests use, too. */
-export async function builtRelease(name) {
+/**
+ * @param name a version, a tag or a commit. @param hasAddon false saves compiling the C++ code.
+ * @returns the directory of its build, which other tests use, too.
+ */
+export async function builtRelease(name, { hasAddon = true } = {}) {
   const commit = findCommit(RELEASES.get(name) ?? name);
-  const directory = join(CACHE, commit);
+  const directory = join(CACHE, hasAddon ? commit : `${commit}-without-addon`);
   const held = await lock(directory);
   try {
-    if (!existsSync(directory)) await build(commit);
+    if (!existsSync(directory)) await build(commit, directory, hasAddon);
   } finally {
     held.close();
   }

@@ -30,7 +30,8 @@ export async function upgradeFrom(name) {
     checks.push({ claim, isMet, evidence });
   }
   try {
-    const [old, older] = await Promise.all([name, TOO_OLD].map(programOf));
+    // The older broker is refused before it stores or computes anything.
+    const [old, older] = await Promise.all([programOf(name), builtRelease(TOO_OLD, { hasAddon: false })]);
     await upgradeCluster(old, older, mkdtempSync(join(work, 'cluster-')), check);
   } catch (error) {
     check('the upgrade runs to its end', false, error.stack);
