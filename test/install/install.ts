@@ -33,11 +33,12 @@ export function untilLiveData(cluster: ClusterProcess) {
   return until('the agent has reported three rows', hasRows, 60_000);
 }
 
-export async function installAndRun(source: string): Promise<void> {
+/** @param variables for npm, and so for the build that it may start. */
+export async function installAndRun(source: string, ...variables: string[]): Promise<void> {
   const folder = tempDirectory('installed');
   // Without this file, npm would install into a folder above that has one.
   writeFileSync(join(folder, 'package.json'), '{}');
-  run(folder, 'npm', 'install', '--no-audit', '--no-fund', '--prefer-offline', source);
+  run(folder, 'env', ...variables, 'npm', 'install', '--no-audit', '--no-fund', '--prefer-offline', source);
   const cluster = await startCluster([], [join(folder, 'node_modules/.bin/vedette')]);
   try {
     await untilLiveData(cluster);

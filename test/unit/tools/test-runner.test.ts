@@ -1,7 +1,7 @@
 // level: slow
 // watchdog: 180s
 // compile: never
-// Runs the test runner on files that hang, crash, have no tests, or fail by chance.
+// Runs the test runner, as `npm test` has bundled it, on files that hang, crash, have no tests, or fail by chance.
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -24,7 +24,7 @@ function run(files: Readonly<Record<string, string>>, ...args: string[]) {
   try {
     for (const [name, text] of Object.entries(files))
       writeFileSync(join(directory, name.includes('.') ? name : `${name}.test.ts`), text);
-    const words = ['--import', 'tsx', 'test/run.ts', `--in=${directory}`, ...args];
+    const words = ['dist/tests/run.js', `--in=${directory}`, ...args];
     const { status, stdout, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' });
     return { status, stdout, stderr, last: stdout.trimEnd().split('\n').at(-1), times: readTimes(directory) };
   } finally {
@@ -56,8 +56,8 @@ const faults: Readonly<Record<string, [text: string, message: RegExp, passed: nu
     /still open: .*a server on .*127\.0\.0\.1[\s\S]*within \d s, although its tests had finished/,
     1,
   ],
-  'a loop': [
-    `// watchdog: 8s\n${HEAD}test('b', () => {\n  for (;;);\n});\n${ONE}`,
+  'a blocked thread': [
+    `// watchdog: 8s\n${HEAD}test('b', () => {\n  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);\n});\n${ONE}`,
     /within \d s; it did not report its open handles, so its event loop is probably blocked/,
     0,
   ],
