@@ -6,6 +6,9 @@ export const NO_NODE = /^Too many Cluster redirections|^Connection is closed/;
 
 const LOGIN_REFUSED = /^(?:NOAUTH|WRONGPASS) /;
 
+/** The start of the reason for a missing or wrong password. */
+export const NEEDS_LOGIN = 'the server refuses the login';
+
 /** Rewrites the messages of ioredis that mention its options, which users cannot change. */
 export const plain = (message: string): string =>
   message
@@ -21,7 +24,7 @@ export function reasonOf(error: Error & { readonly lastNodeError?: Error }, stor
   const sentinels = /^All sentinels are unreachable[^.]*\.(?: Last error: (.*))?$/.exec(message);
   if (sentinels !== null) return reasonOfSentinels(sentinels[1], storage);
   if (LOGIN_REFUSED.test(message))
-    return `the server refuses the login; give it as user:password@ before the address (${message})`;
+    return `${NEEDS_LOGIN}; give it in --storage, as user:password@ before the address (${message})`;
   if (message.includes('cluster support disabled'))
     return `the server is no node of a Redis Cluster; write ${schemeOf(storage)}`;
   return plain(message);

@@ -6,6 +6,7 @@ import { createComparison } from '../../actors/storage/redis/compare.ts';
 import { compareHosts, type Findings } from '../../actors/storage/redis/compare-hosts.ts';
 import type { Redis } from '../../actors/storage/redis/open-redis.ts';
 import { adminDefinition } from '../../actors/transports/grpc/grpc-definitions.ts';
+import { NEEDS_LOGIN } from '../../actors/transports/redis-reasons.ts';
 import { didYouMean } from '../../core/base/text/did-you-mean.ts';
 import { hasCode, invalidArgument, unavailable, VedetteError } from '../../core/base/errors.ts';
 import type { ClusterId, HostId } from '../../core/base/ids.ts';
@@ -168,11 +169,10 @@ async function askBrokers(values: Values): Promise<{ cluster: ClusterId; brokerS
 async function untilConnected({ primary, replicas, storage }: Redis): Promise<void> {
   const until = performance.now() + CONNECT_MS;
   while (primary.state !== 'ready' || (replicas !== null && replicas.state !== 'ready')) {
-    const needsPassword = primary.reason.startsWith('NOAUTH');
+    const needsPassword = primary.reason.startsWith(NEEDS_LOGIN);
     if (performance.now() > until || needsPassword) {
       if (primary.state === 'ready') return;
-      const hint = needsPassword ? ': add the password to the URL in --storage' : '';
-      throw unavailable(`${storageName(storage)}: ${primary.reason.replace(/\.$/, '') || 'no response'}${hint}`);
+      throw unavailable(`${storageName(storage)}: ${primary.reason.replace(/\.$/, '') || 'no response'}`);
     }
     await sleep(20);
   }

@@ -104,8 +104,8 @@ test('the error names an empty Redis that is not the one of the brokers', async 
   );
   const noPassword = await verify();
   assert.is(noPassword.code, 1);
-  assert.ok(noPassword.output.includes(`${place}: NOAUTH`), noPassword.output);
-  assert.match(noPassword.output, /add the password to the URL in --storage/);
+  assert.ok(noPassword.output.includes(`${place}: the server refuses the login`), noPassword.output);
+  assert.match(noPassword.output, /give it in --storage, as user:password@/);
 });
 
 test('the password is never shown', async ({ cluster }) => {
