@@ -20,9 +20,9 @@ export async function installServer(server: SystemdMachine): Promise<(machine: S
   };
 }
 
-/** Otherwise the broker gets no more time than each of hundreds of failing programs. Linux may share the cores among sessions first. */
-export async function raisePriority(server: SystemdMachine): Promise<void> {
-  await server.run(`cd /proc/$(systemctl show -P MainPID vedette-broker)
+/** Otherwise vedette gets no more time than each of hundreds of failing programs. Linux may share the cores among sessions first. */
+export async function raisePriority(machine: SystemdMachine, role: 'broker' | 'agent'): Promise<void> {
+  await machine.run(`cd /proc/$(systemctl show -P MainPID vedette-${role})
 renice -n -10 -p $(ls task)
 [ ! -e autogroup ] || echo -10 >autogroup`);
 }

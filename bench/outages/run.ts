@@ -41,7 +41,10 @@ export async function runOutages(
   try {
     const opened = await openLab(planned, { directory, prove }, progress);
     lab = opened;
-    if (priority && !prove) await raisePriority(opened.server);
+    if (priority && !prove) {
+      await raisePriority(opened.server, 'broker');
+      await Promise.all(opened.hosts.map(({ machine }) => raisePriority(machine, 'agent')));
+    }
     await machine.readClock(opened.server);
     const { messages } = opened;
     const hosts = planned.flatMap(({ name }) => opened.hosts.filter((host) => host.name === name));

@@ -3,11 +3,13 @@
 // runs: alone
 // needs: mmdebstrap systemd-nspawn dockerd busybox ip curl
 // Runs one group of `vedette bench outages`. The seconds depend on the machine, so they are not judged.
-// A broker that stalls for half a minute rightly stops waiting for related alerts. So it gets priority here.
+// The cases fill the processors. A broker that stalls rightly stops waiting for related alerts, and an agent that stalls gets no answers
+// in time. So they get priority here.
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { Announcement } from '../../bench/outages/judge.ts';
 import type { Outcome } from '../../bench/outages/run.ts';
 import { packageRoot } from '../../src/actors/base/stores/package-root.ts';
 
@@ -30,6 +32,9 @@ for (const { name, messages } of outcome.outages) {
   if (seconds > 150) console.log(`# ${name}: ${seconds === Infinity ? 'not told' : `told after ${seconds} s`}`);
 }
 
+const gistOf = ({ seconds, alerts }: Announcement): string =>
+  `${alerts.map(({ rule, occasion }) => `${rule}${occasion ? ` (${occasion})` : ''}`).join()} after ${seconds} s`;
+
 test('every outage and every harmless event has really happened', () => {
   assert.equal(outcome.errors, []);
   assert.ok(outcome.outages.length >= 40 && outcome.harmless.length >= 18);
@@ -48,10 +53,10 @@ test('there is no false alarm', () => {
 });
 
 test('no outage has a second message', () => {
-  assert.equal(
-    outcome.outages.filter(({ messages }) => messages.length > 1),
-    [],
-  );
+  const repeated = outcome.outages
+    .filter(({ messages }) => messages.length > 1)
+    .map(({ name, messages }) => `${name}: ${messages.map(gistOf).join('; ')}`);
+  assert.equal(repeated, []);
 });
 
 test('no message gives a wrong cause', () => {
