@@ -131,7 +131,6 @@ rules:
     promql: >-
       pg_connections_ratio or ${CONNECTIONS} / (${UNRESERVED} or min without (server) ${UNRESERVED} > 0)
       or label_replace(pg_stat_database_numbackends / ignoring (datid, server) group_left () (pg_database_connection_limit > 1), "limit", "the limit of the database $1", "datname", "(.*)")
-    usedUpAt: 1
     words: PostgreSQL uses more than {share} of its connections
     message: "{service} uses {value} of its connections: {labels.limit}"
     why: At the limit of the server, a database or a role, it refuses new clients. pg_stat_activity shows who holds them. Use a pool, or raise the limit.

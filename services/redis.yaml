@@ -95,17 +95,15 @@ rules:
     quiet: { redis_connected_clients: 50, redis_config_maxclients: 100 }
 
   memory-full:
+    like: nearly-full
     # A cache is full by design. The volatile policies evict only keys that expire.
     promql: >-
       redis_memory_used_bytes / (redis_memory_max_bytes > 0)
       unless on (instance, job, port) (redis_instance_info{maxmemory_policy=~"allkeys-.*"}
       or redis_instance_info{maxmemory_policy=~"volatile-.*"}
       and on (instance, job, port) redis_db_keys_expiring > 0)
-    unit: share
     threshold: 0.9
     recover: 0.8
-    for: 2m
-    means: full
     words: Redis uses more than {share} of its memory, and can evict no keys
     message: "{service} uses {value} of its memory"
     why: At maxmemory it refuses writes. Raise the limit, delete keys, or choose a maxmemory-policy that evicts them.

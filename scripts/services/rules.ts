@@ -6,6 +6,7 @@
 import { NO_MEANING } from '../../src/core/alerts/rules/meaning.ts';
 import { matchersOf, metricsInQuery } from '../../src/core/alerts/rules/parsed-query.ts';
 import { parseRule, type RuleJson } from '../../src/core/alerts/rules/rule.ts';
+import { HIGH_USE } from '../../src/core/alerts/rules/things/entry.ts';
 import { didYouMean } from '../../src/core/base/text/did-you-mean.ts';
 import { invalidArgument } from '../../src/core/base/errors.ts';
 import { parseSelector, splitSelectors } from '../../src/core/data/model/names.ts';
@@ -30,7 +31,7 @@ const LIKE: Readonly<Record<NonNullable<WrittenRule['like']>, Partial<WrittenRul
   refuses: { means: 'refuses', for: '20s', severity: 'critical' },
   // For the number of restarts. The window only makes the evaluations rarer.
   restarts: { means: 'restarts', window: '5m', threshold: 3, recover: 1.5, for: '15s', severity: 'critical' },
-  'nearly-full': { means: 'full', unit: 'share', threshold: 0.8, recover: 0.7, for: '2m' },
+  'nearly-full': { means: 'full', unit: 'share', threshold: 0.8, recover: 0.7, usedUpAt: 0.97, ...HIGH_USE },
   // For a series that is 1 while all is well. The window holds a sample even if an exporter is scraped once a minute.
   'is-zero': { fn: 'last', window: '2m', when: 'below', threshold: 0.5, recover: 0.5 },
 };

@@ -173,17 +173,20 @@ test('each trouble has a plain message, and servers that only look troubled have
   assert.equal(await news(7 * MINUTE), [
     'ops: PostgreSQL on new has used 75 % of its transaction ids',
     'ops: PostgreSQL on new is 900 s behind its primary',
-    'ops: PostgreSQL on new uses 85 % of its connections',
     'ops: PostgreSQL on old cannot archive its WAL',
     'ops: PostgreSQL on old has lost the replica of its slot db_2',
-    'ops: PostgreSQL on old uses 92 % of its connections',
     'ops: Redis on queue cannot save its data',
     'ops: Redis on queue has lost its primary 10.0.0.1',
-    'ops: Redis on queue uses 90 % of its connections',
-    'ops: Redis on queue uses 95 % of its memory',
     'ops: The replica 10.0.0.3 of PostgreSQL on old is 3 GiB behind',
     'ops: The replica 10.0.0.3 of Redis on queue is 25 s behind',
     'ops: nginx on web drops connections',
+  ]);
+  // Busy is not broken, so high use must last a quarter of an hour.
+  assert.equal(await news(10 * MINUTE), [
+    'ops: PostgreSQL on new uses 85 % of its connections',
+    'ops: PostgreSQL on old uses 92 % of its connections',
+    'ops: Redis on queue uses 90 % of its connections',
+    'ops: Redis on queue uses 95 % of its memory',
   ]);
   assert.is(alerts().list().alerts.length, 13);
 });
@@ -218,10 +221,10 @@ test('a Redis that fills up at once sends one message and its end, but another s
   const used = 'redis_memory_used_bytes{port=1}';
   const db: Page = { redis_up: 1, 'redis_memory_max_bytes{port=1}': 100, 'redis_memory_max_bytes{port=2}': 100 };
   const { news } = await watched({ db });
-  Object.assign(db, { [refusing]: 1, [used]: 100, 'redis_memory_used_bytes{port=2}': 95 });
+  Object.assign(db, { [refusing]: 1, [used]: 100, 'redis_memory_used_bytes{port=2}': 98 });
   assert.equal(await news(4 * MINUTE), [
     'ops: Redis 1 on db refuses writes: full',
-    'ops: Redis 2 on db uses 95 % of its memory',
+    'ops: Redis 2 on db uses 98 % of its memory',
   ]);
   Object.assign(db, { [refusing]: STALE, [used]: 10 });
   assert.equal(await news(4 * MINUTE), ['ops: over: Redis 1 on db refuses writes: full']);
@@ -233,7 +236,7 @@ test('the series of the exporters also tell of limits, refusals and restarts', a
     limits: {
       pg_up: 1,
       'pg_stat_database_numbackends{datid=5,datname=shop}': 5,
-      'pg_stat_database_numbackends{datid=6,datname=mail}': 4,
+      'pg_stat_database_numbackends{datid=6,datname=mail}': 5,
       'pg_database_connection_limit{datname=shop}': 5,
       'pg_database_connection_limit{datname=mail}': -1,
       'pg_settings_max_connections{server=a}': 13,
@@ -251,8 +254,8 @@ test('the series of the exporters also tell of limits, refusals and restarts', a
     },
   });
   assert.equal(await news(5 * MINUTE), [
+    'ops: PostgreSQL on limits uses 100 % of its connections',
     'ops: PostgreSQL on limits uses 100 % of its connections: the limit of the database shop',
-    'ops: PostgreSQL on limits uses 90 % of its connections',
     'ops: PostgreSQL on loop restarts again and again',
     'ops: Redis on copies sends all its data to a replica again and again',
     'ops: Redis on holes refuses commands: its cluster is down, or has slots that no node serves',
@@ -267,7 +270,14 @@ test('a threshold that was changed under release 0.3.0 applies to all limits aft
   const { news, cluster, id, ask } = await watched({ db });
   const name = 'postgresql-connections-full';
   const { promql, message } = WHOLE_COPIES['0.3.0'];
-  const body = JSON.stringify({ ...BUILT_IN.get(name)?.json, promql, message, threshold: 0.5, recover: undefined });
+  const body = JSON.stringify({
+    ...BUILT_IN.get(name)?.json,
+    promql,
+    message,
+    threshold: 0.5,
+    recover: undefined,
+    for: '2m',
+  });
   await ask(cluster.broker(id).documents.change({ documentChanged: { kind: 'rule', name, body } }));
   assert.equal(await news(4 * MINUTE), [
     'ops: PostgreSQL on db uses 60 % of its connections',

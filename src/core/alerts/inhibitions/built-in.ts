@@ -266,8 +266,6 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
     target: builtInName,
     fits: (source, target, ruleOf) =>
       isSameObject(source, target, ruleOf) && source.labels['slot_name'] === target.labels['slot_name'],
-    // A limit that is used up shows at once. The refusals show only in a later reading, after a client has met the limit.
-    waitMs: (_, rule) => (rule?.service && rule.usedUpAt !== null ? inhibitions.wait.refusalMs : 0),
   },
   'needed-server': {
     shown: words(

@@ -5,11 +5,11 @@
 import type { Millis } from '../../base/ids.ts';
 import { limits } from '../../base/limits.ts';
 import type { Rule } from '../rules/rule.ts';
-import { USED_UP_MS } from './verdict.ts';
+import { usedUpMs } from './verdict.ts';
 
 /** The least time between two evaluations. */
-const restOf = ({ rests, usedUpAt, forMs }: Rule): Millis =>
-  rests ? Math.min(usedUpAt === null ? 30_000 : USED_UP_MS / 2, forMs / 4) : 0;
+const restOf = (rule: Rule): Millis =>
+  rule.rests ? Math.min(30_000, rule.forMs / 4, rule.usedUpAt === null ? Infinity : usedUpMs(rule) / 2) : 0;
 
 export interface Schedule {
   /** If the rule is due, this also schedules its next evaluation. Times are monotonic. */

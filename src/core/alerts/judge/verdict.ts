@@ -48,7 +48,9 @@ const { everyMs, rowsLateMs } = limits.alerts;
 /** Queries take varying times. Without this, `for: 1m` with an interval of 1m would often take two minutes. */
 const JITTER_MS: Millis = 500;
 /** A rule's `for` keeps a short peak quiet. But once nothing of a limit is left, work is refused now, so the alert fires sooner. */
-export const USED_UP_MS: Millis = 15_000;
+const USED_UP_MS: Millis = 15_000;
+/** For a server. Two scrapes must show it, even if they are a minute apart. By then, its refusals have an alert of their own. */
+const SCRAPED_USED_UP_MS: Millis = 70_000;
 const NO_ALERT: Standing = { phase: 'inactive', heldMs: 0, overMs: 0 };
 export const SHARD_MISSING = 'a shard cannot be read';
 export const EXCUSE = 'the brokers are in trouble, so rows may be late';
@@ -59,10 +61,13 @@ const unknown = (awaits: 'value' | 'rows' | 'brokers', reason: string): Verdict 
   reason,
 });
 
+export const usedUpMs = ({ service }: Rule): Millis => (service === '' ? USED_UP_MS : SCRAPED_USED_UP_MS);
+
 /** The time for which this value must last before an alert fires. */
-export function pendingMs({ forMs, usedUpAt, when, prometheus }: Rule, value: number): Millis {
+export function pendingMs(rule: Rule, value: number): Millis {
+  const { forMs, usedUpAt, when, prometheus } = rule;
   if (usedUpAt !== null && (when === 'above' ? value >= usedUpAt : value <= usedUpAt))
-    return Math.min(forMs, USED_UP_MS);
+    return Math.min(forMs, usedUpMs(rule));
   return prometheus !== null && forMs > everyMs ? forMs - JITTER_MS : forMs;
 }
 

@@ -53,7 +53,7 @@ export const alerts = {
     graceMaxMs: 10 * 60_000,
     /** A cause that has been recovering for this time holds only the alerts that its messages have named. */
     recoveringMs: 30_000,
-    /** The longest waits of an alert for the next sign of a parent: of a check, a host, or a service, which is read within `scrapeMs`, and `hangMs` more if it hangs. `oom-kill` waits for its victim. A program waits `queueMs` for the alert about its port, and a check for that about its upstream. A full server waits `refusalMs` for its refusals: two readings, and the rest of their rule. */
+    /** The longest waits of an alert for the next sign of a parent: of a check, a host, or a service, which is read within `scrapeMs`, and `hangMs` more if it hangs. `oom-kill` waits for its victim. A program waits `queueMs` for the alert about its port, and a check for that about its upstream. */
     wait: {
       maxMs: 2 * 60_000,
       hostMs: 45_000,
@@ -62,7 +62,6 @@ export const alerts = {
       hangMs: 12_000,
       victimMs: 8_000,
       queueMs: 30_000,
-      refusalMs: 36_000,
     },
     /** An alert that began up to `togetherMs` before an outage of its host is part of it. A failure that a site may feel waits for the site's alert to begin, until `siteMs` after its own beginning. */
     symptoms: { togetherMs: 2 * 60_000, siteMs: 33_000 },

@@ -72,7 +72,10 @@ const Rule = z.object({
   service: text.exactOptional().describe('The kind of server that the rule is about, such as `mysql`.'),
   means: text.exactOptional().describe(`What is wrong with that server: ${MEANS.join(', ')}.`),
   holdsBack: texts.exactOptional().describe('The built-in rules whose alerts about the same server this one explains.'),
-  usedUpAt: z.number().exactOptional().describe('From this value on, the alert waits at most 15s.'),
+  usedUpAt: z
+    .number()
+    .exactOptional()
+    .describe('From this value on, the alert waits at most 15s, or 70s for a server.'),
   needsSeenUp: z.boolean().exactOptional().describe('True if a series that has always been 0 raises no alert.'),
   words: text.exactOptional().describe('The condition as a sentence. `{n}`, `{share}` or `{size}` is the threshold.'),
 });
