@@ -1,22 +1,16 @@
 // Converts between moments and what the clocks of a time zone show. A wall time is a `Millis` that reads as that time in UTC.
 import type { Millis } from '../../base/ids.ts';
 import { DAY_MS, parseDate } from '../../base/text/units.ts';
-import { DAYS, offsetAt } from '../send/weekly.ts';
+import { clocksSetAt, DAYS, offsetAt } from '../send/weekly.ts';
 
 export const wallAt = (zone: string, at: Millis): Millis => at + offsetAt(zone, at);
 
 /** The first moment at which the clocks show this time, or have skipped it. */
 export function momentOf(zone: string, wall: Millis): Millis {
   const candidates = [wall - DAY_MS, wall + DAY_MS].map((near) => wall - offsetAt(zone, near));
-  let early = Math.min(...candidates);
-  let late = Math.max(...candidates);
-  if (wallAt(zone, early) === wall) return early;
-  while (late - early > 1) {
-    const middle = Math.floor((early + late) / 2);
-    if (wallAt(zone, middle) >= wall) late = middle;
-    else early = middle;
-  }
-  return late;
+  const early = Math.min(...candidates);
+  const late = Math.max(...candidates);
+  return [early, late].find((at) => wallAt(zone, at) === wall) ?? clocksSetAt(zone, early, late);
 }
 
 const WITHOUT_OFFSET = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d)?))?$/;

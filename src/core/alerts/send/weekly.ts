@@ -122,7 +122,7 @@ function covers({ days, from, to }: Weekly, wall: Millis): boolean {
 }
 
 /** The moment after `from` at which the clocks are set; `to` if they are not set before then. */
-function clocksSetAt(zone: string, from: Millis, to: Millis): Millis {
+export function clocksSetAt(zone: string, from: Millis, to: Millis): Millis {
   const offset = offsetAt(zone, from);
   let early = from;
   let late = to;
