@@ -18,9 +18,12 @@ import { answerOf, startAgent } from './scenes.ts';
 import { tempDirectory } from './temp.ts';
 
 const LOCK = '/var/lib/dpkg/lock-frontend';
+const FAILING = { site: 'shop.example', 'site.problem': 'failing' };
 const SERIES = [
   { metric: 'redis_up', labels: { job: 'redis', port: '6379' }, unit: '', kind: 'gauge' as const },
   { metric: 'up', labels: { job: 'redis', port: '6379' }, unit: '', kind: 'gauge' as const },
+  { metric: 'site.problem', labels: FAILING, unit: '', kind: 'gauge' as const },
+  { metric: 'site.problem.calm', labels: FAILING, unit: 's', kind: 'gauge' as const },
 ];
 
 const lockLineOf = (path: string): string =>
@@ -31,7 +34,8 @@ const shownOf = ({ isShuttingDown = false, hasBooted = false }): string =>
 /** @param answers is given if the agent runs checks. */
 export function createPlannedHost(cluster: World, name: string, answers?: () => boolean) {
   const root = tempDirectory('planned');
-  const state = { serves: true, isShuttingDown: false, hasBooted: false };
+  /** `siteFailedMs` is the time of the last failed request to its site, if no good one has followed. */
+  const state = { serves: true, isShuttingDown: false, hasBooted: false, siteFailedMs: 0 };
   let starts = 0;
   let killed = 0;
 
@@ -46,7 +50,10 @@ export function createPlannedHost(cluster: World, name: string, answers?: () => 
     const clock = createClockView(cluster.clock);
     const clients = cluster.clientsOf({ name, clock });
     const ports = { hostId: name as HostId, clock, clients, brokers: cluster.addresses, broker: () => null };
-    const collect = (timestamp: number) => ({ timestamp, series: SERIES, values: Float64Array.of(+state.serves, 1) });
+    function collect(timestamp: number) {
+      const site = state.siteFailedMs === 0 ? [0, 0] : [1, Math.max(0, timestamp - state.siteFailedMs) / 1_000];
+      return { timestamp, series: SERIES, values: Float64Array.of(+state.serves, 1, ...site) };
+    }
     const { agent } = startAgent(cluster, name, ++starts, 5_000, { clock, clients, collector: { collect } });
     const warn = () => {};
     const runner =

@@ -192,6 +192,19 @@ test('what is still down 40 s after an installation or a boot is told then', asy
   assert.match((await news(20)).join(), /booted at.*Redis on shop is down/);
 });
 
+test('a site is told 40 s after an installation if requests still fail, but not if nobody has asked since', async () => {
+  const broken = await started();
+  broken.shop.changePackage();
+  broken.shop.state.siteFailedMs = Number.POSITIVE_INFINITY;
+  assert.equal(await broken.news(45), []);
+  assert.match((await broken.news(25)).join(), /requests to shop.example on shop fail/);
+
+  const { cluster, shop, news } = await started();
+  shop.changePackage();
+  shop.state.siteFailedMs = cluster.clock.now() + 5_000;
+  assert.equal(await news(120), []);
+});
+
 test("apt's daily look holds its lock, but changes nothing, and gets no time", async () => {
   const { shop, news, call } = await started();
   shop.lockPackages();

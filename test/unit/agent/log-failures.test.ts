@@ -1,7 +1,8 @@
 // New kinds of failure: which lines count, when the agent tells them, and which alerts get their lines.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { ANY_CLIENT, ANY_SITE } from '../../../src/actors/agent/watch/connections/backends.ts';
+import { ANY_CLIENT, findBackends } from '../../../src/actors/agent/watch/connections/backends.ts';
+import type { Network } from '../../../src/actors/agent/watch/connections/networks.ts';
 import { followPrograms } from '../../../src/actors/agent/watch/log-failures/programs.ts';
 import { watchLogFailures } from '../../../src/actors/agent/watch/log-failures/watch-log-failures.ts';
 import { alertFromProto } from '../../../src/core/alerts/alert-log.ts';
@@ -315,7 +316,14 @@ test('the log of a program that serves a judged site is only evidence', async ()
 test('the log of a database is only evidence if its host has a judged site', async () => {
   for (const sites of [[{ site: 'shop', 'systemd.unit.name': 'nginx.service' }], []]) {
     const database = startHost({ sites });
-    database.noteBackend(ANY_SITE, 'user-api.service');
+    const own = { container: '', listening: new Map([['5432', {}]]) } as unknown as Network;
+    const owner = { 'process.executable.name': 'postgres', 'systemd.unit.name': 'user-api.service' };
+    findBackends(
+      [own],
+      () => [],
+      () => owner,
+      database.noteBackend,
+    );
     database.run(120);
     assert.is(database.run(300, 1).length, 1 - sites.length);
     assert.is(await database.quoted(), REFUSED);

@@ -172,6 +172,14 @@ test('a site that only bots ask for is stopped without an alarm, until people co
   assert.match(site.play(90, DOWN)[0]?.reason ?? '', /502/);
 });
 
+test("a webhook that only a chat's bot calls is told when it fails", () => {
+  const calls = (status: number): Traffic => ({
+    rate: 0,
+    extra: () => [{ method: 'POST', path: '/hook', agent: 'Slackbot 1.0', status }],
+  });
+  assert.match(installedTwoMinutesAgo(calls(200)).play(90, calls(502))[0]?.reason ?? '', /502/);
+});
+
 test('a reason names the path that fails, without its ids, and only if the counter may pass on text', () => {
   const items: Traffic = { change: ({ path }) => path.startsWith('/item/') && { status: 500 } };
   const reasonOf = (during: Traffic, withText: boolean) =>

@@ -31,7 +31,9 @@ const BYTES_PER_MS = 100;
 const BOT = /bot\b|crawl|spider|slurp|externalhit/i;
 const FOR_BOTS = /^\/(?:robots\.txt|(?:app-)?ads\.txt|[\w-]{0,30}sitemap[\w-]{0,30}\.xml)/;
 
-const isBot = ({ agent, path }: Access): boolean => BOT.test(agent) || FOR_BOTS.test(path);
+/** A crawler only reads. A "bot" that posts, such as that of a chat, delivers the work of people. */
+const isBot = ({ agent, method, path }: Access): boolean =>
+  !/^(?:POST|PUT|PATCH|DELETE)$/.test(method) && (BOT.test(agent) || FOR_BOTS.test(path));
 const isCheck = ({ agent }: Access): boolean => agent.startsWith('vedette');
 /** The name of every browser begins with Mozilla. */
 const isProgram = ({ agent }: Access): boolean => /^(?!Mozilla)[a-z]/i.test(agent);
