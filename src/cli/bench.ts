@@ -139,7 +139,7 @@ const CULPRIT_FLAGS: Flags = {
 const OUTAGE_FLAGS: Flags = {
   cases: { value: 'PATTERN', help: 'outages: only the cases whose names fit this regular expression' },
   group: { value: 'NAME', help: 'outages: only one group of cases, such as servers or traffic' },
-  priority: { help: 'outages: let the broker run first, as if its server had cores of its own' },
+  priority: { help: 'outages: let the broker and the agents run first, as if each machine had cores of its own' },
   prove: { help: 'outages: only prove that the cases happen, and do not install vedette' },
 };
 const QUIET_FLAGS: Flags = {
