@@ -1,6 +1,7 @@
 // Parsers of what arrives over the network.
 import type { IncomingMessage } from 'node:http';
 import { compressSnappy, uncompressSnappy } from '../../src/actors/base/stores/snappy.ts';
+import { titleClause } from '../../src/actors/transports/probes/page-title.ts';
 import { createAddressTokens } from '../../src/actors/transports/quic/address-tokens.ts';
 import type { QuicConnection } from '../../src/actors/transports/quic/quic-connection.ts';
 import { ticketIn } from '../../src/actors/transports/quic/tickets.ts';
@@ -326,6 +327,9 @@ export const networkParsers: readonly Parser[] = [
       const repair = new ResponseRepair(100);
       return [repair.take(text.slice(0, 20)), repair.take(text.slice(20)), repair.end()];
     },
+  ),
+  ofText('titles of pages', ['<meta charset="koi8-r"><title lang=en>Back&nbsp;at &#49;0</title>'], (page) =>
+    titleClause(Buffer.from(page), { statusCode: 503, headers: { 'content-type': page.slice(0, 30) } }),
   ),
   ofText('logins in URLs', ['http://ops:12#a/b@db:80/p?to=a@b'], (url) => checkLogin(url, 'url')),
   ofText('page tokens', [encodePageToken('request', 'next')], (token) => decodePageToken(token, 'request')),

@@ -96,8 +96,8 @@ test('a failed check quotes the title of the page, unless that only repeats the 
     `http://127.0.0.1:${(server.address() as AddressInfo).port}/${status}/${titles.push(title) - 1}`;
   assert.equal(await verdict(at(503, 'Down for maintenance')), 'status 503; the page says "Down for maintenance"');
   assert.equal(
-    await verdict(at(500, 'We&#39;re&nbsp;sorry \u001b[1m维护')),
-    `status 500; the page says "We're sorry 维护"`,
+    await verdict(at(500, 'We&#39;re&nbsp;d&eacute;sol&eacute; \u001b[1m维护')),
+    `status 500; the page says "We're désolé 维护"`,
   );
   assert.equal(await verdict(at(503, 'hangs')), 'status 503; the page says "hangs"');
   assert.equal(await verdict(at(502, '502 Bad Gateway')), 'status 502');

@@ -1,5 +1,6 @@
 // Quotes the title of a page that has failed a check. It often says why, as in "Down for maintenance".
 import type { IncomingMessage } from 'node:http';
+import { decodeHTML } from 'entities';
 import { declaredCharset } from '../../../core/base/text/decode-text.ts';
 import { plainText, quotedText } from '../../../core/host/log-lines/lines.ts';
 import { decompress } from '../outgoing/decompress.ts';
@@ -10,30 +11,17 @@ export const TITLE_BYTES = 32_768;
 const LENGTH_MAX = 80;
 /** The result is known already, so it waits no longer than this for the title. */
 const WAIT_MS = 500;
-const NAMED: Readonly<Record<string, string>> = {
-  amp: '&',
-  lt: '<',
-  gt: '>',
-  quot: '"',
-  apos: "'",
-  nbsp: ' ',
-  ndash: '–',
-  mdash: '—',
-};
-
-function characterOf(reference: string, name: string): string {
-  if (!name.startsWith('#')) return Object.hasOwn(NAMED, name) ? (NAMED[name] ?? '') : reference;
-  const code = Number(`0${name.slice(1)}`);
-  return code <= 0x10ffff ? String.fromCodePoint(code).toWellFormed() : reference;
-}
 
 /** Such as `; the page says "Down for maintenance"`. It is '' without a title, and for a server's usual one, which begins with the status. */
-export function titleClause(head: Buffer, { statusCode, headers }: IncomingMessage): string {
+export function titleClause(
+  head: Buffer,
+  { statusCode, headers }: Pick<IncomingMessage, 'statusCode' | 'headers'>,
+): string {
   const source = new TextDecoder(declaredCharset(head, headers['content-type'] ?? '') ?? charsetOfTags(head)).decode(
     head,
   );
   const [, written = ''] = /<title\b[^<>]{0,200}>([^<]{1,1000})<\/title/i.exec(source) ?? [];
-  const text = written.replace(/&(#?\w{1,8});/g, characterOf).replace(/\s+/g, ' ');
+  const text = decodeHTML(written).replace(/\s+/g, ' ');
   const title = plainText(quotedText(text.trim()), LENGTH_MAX);
   return title === '' || title.startsWith(`${statusCode} `) ? '' : `; the page says "${title}"`;
 }
