@@ -56,6 +56,8 @@ rules:
       'grpc_server_handled_total{grpc_service="etcdserverpb.KV",grpc_method="Put",grpc_code="ResourceExhausted"}': 0x5 1x5
   database-full:
     like: nearly-full
+    # Like a disk, it does not empty by itself.
+    for: 2m
     promql: ${USED}
     words: etcd uses more than {share} of its quota
     message: "The database of {service} uses {value} of its quota"

@@ -132,15 +132,13 @@ rules:
     quiet: { mysql_global_status_prepared_stmt_count: 500, mysql_global_variables_max_prepared_stmt_count: 1000 }
 
   files-full:
+    like: nearly-full
     # The cache of tables may fill most of the limit by design.
     promql: >-
       (mysql_global_status_open_files + mysql_global_status_innodb_num_open_files + mysql_global_status_threads_connected) / mysql_global_variables_open_files_limit
       unless on (instance, job, port) mysql_refusing_connections
-    unit: share
     threshold: 0.95
     recover: 0.9
-    for: 20s
-    means: full
     words: MySQL uses more than {share} of its open files
     message: "{service} runs out of open files"
     why: At the limit it cannot open tables, or accept clients. Raise open_files_limit, and LimitNOFILE of its unit.

@@ -66,7 +66,7 @@ function isChance(harm: Harm, { context, event }: Scope): boolean {
   const lasting = event.harms.filter(({ key, rank }) => context.known.has(key) && rank <= harm.rank);
   const earlier = [...context.known.values()].find(({ subject }) => subject === harm.subject);
   const failsAlike = ({ isCheck, failure, share }: Harm) => !isCheck && failure === harm.failure && share < NEARLY_ALL;
-  // The end of the earlier alert has waited for that harm, so nobody was told of it.
+  // Nobody was told that this check had recovered, because that message waits for the other harm.
   const keptEnd = ({ firedMs }: Harm) => earlier !== undefined && firedMs <= earlier.firedMs + beginningMs;
   return harm.isCheck && lasting.some((other) => keptEnd(other) || (harm.failure !== '' && failsAlike(other)));
 }

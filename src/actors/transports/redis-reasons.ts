@@ -26,7 +26,7 @@ export function reasonOf(error: Error & { readonly lastNodeError?: Error }, stor
   if (LOGIN_REFUSED.test(message))
     return `${NEEDS_LOGIN}; give it in --storage, as user:password@ before the address (${message})`;
   if (message.includes('cluster support disabled'))
-    return `the server is no node of a Redis Cluster; write ${schemeOf(storage)}`;
+    return `the server is not a node of a Redis Cluster; write ${schemeOf(storage)}`;
   return plain(message);
 }
 
@@ -36,6 +36,6 @@ function reasonOfSentinels(last: string | undefined, storage: RedisStorage): str
   if (LOGIN_REFUSED.test(last))
     return `the Sentinels refuse the login; give theirs in the options sentinel_password and sentinel_username (${last})`;
   if (last.startsWith('NOPERM ')) return `the Sentinels refuse a command to the user in sentinel_username (${last})`;
-  if (/unknown command .sentinel/i.test(last)) return `the server is no Sentinel; write ${schemeOf(storage)}`;
+  if (/unknown command .sentinel/i.test(last)) return `the server is not a Sentinel; write ${schemeOf(storage)}`;
   return plain(last);
 }

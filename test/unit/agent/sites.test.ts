@@ -148,36 +148,49 @@ test('a log without durations tells visitors who wait in vain from a browser tha
   assert.match(site.play(60, { clients: 1, change: () => ({ status: 499 }) })[0]?.reason ?? '', /no answer/);
 });
 
-test('visitors on poor links who leave at once are no outage, however many they are, but a page that hangs is', () => {
+test('visitors on poor links who leave at once are no outage, even if most do, but a page that hangs is', () => {
   for (const [rate, leaving] of [
-    [1, 0.3],
-    [0.3, 0.5],
-    [5, 0.6],
-  ] as const) {
-    const site = installedTwoMinutesAgo({ rate }, { hasDurations: false });
-    assert.deepEqual(site.play(900, { rate, change: (_, chance) => chance < leaving && { status: 499 } }), []);
-  }
+    [1, 0.5],
+    [1, 0.7],
+    [0.3, 0.7],
+    [5, 0.8],
+  ] as const)
+    for (let seed = 1; seed <= 5; seed++) {
+      const site = createSiteTraffic(seed, { hasDurations: false });
+      site.play(120, { rate });
+      assert.deepEqual(site.play(400, { rate, change: (_, chance) => chance < leaving && { status: 499 } }), []);
+    }
   const site = installedTwoMinutesAgo({ rate: 2 }, { hasDurations: false });
   const [told] = site.play(120, { rate: 2, change: ({ path }) => /^\/(?:item|c)/.test(path) && { status: 499 } });
   assert.match(told?.reason ?? '', /no answer/);
 });
 
 test('a site that only bots ask for is stopped without an alarm, until people come', () => {
+  const robots = [
+    { path: '/robots.txt', agent: '-' },
+    { path: '/favicon.ico', agent: '-' },
+    { agent: 'Bingbot/2.0' },
+    { agent: 'Mozilla/5.0 (compatible; Census/1.1)' },
+    { agent: 'Survey/2 (+https://example.org/about)' },
+  ];
   const bots = (status: number): Traffic => ({
     rate: 0,
-    extra: (at) => [at % 2 === 0 ? { path: '/robots.txt', agent: '-', status } : { agent: 'Bingbot/2.0', status }],
+    extra: (at) => [{ ...robots[at % robots.length], status }],
   });
   const site = installedTwoMinutesAgo(bots(200));
   assert.deepEqual(site.play(600, bots(502)), []);
   assert.match(site.play(90, DOWN)[0]?.reason ?? '', /502/);
 });
 
-test("a webhook that only a chat's bot calls is told when it fails", () => {
-  const calls = (status: number): Traffic => ({
-    rate: 0,
-    extra: () => [{ method: 'POST', path: '/hook', agent: 'Slackbot 1.0', status }],
-  });
-  assert.match(installedTwoMinutesAgo(calls(200)).play(90, calls(502))[0]?.reason ?? '', /502/);
+test('a site is told if its only client works for people, whatever its name', () => {
+  for (const visit of [
+    { method: 'POST', path: '/hook', agent: 'Slackbot 1.0' },
+    { path: '/api/orders', agent: 'shop-chatbot/1.0' },
+    { agent: 'Mozilla/5.0 (Linux; Android 10; CUBOT X30)' },
+  ]) {
+    const calls = (status: number): Traffic => ({ rate: 0, extra: () => [{ ...visit, status }] });
+    assert.match(installedTwoMinutesAgo(calls(200)).play(90, calls(502))[0]?.reason ?? '', /502/);
+  }
 });
 
 test('a reason names the path that fails, without its ids, and only if the counter may pass on text', () => {
@@ -191,8 +204,23 @@ test('a reason names the path that fails, without its ids, and only if the count
   assert.equal(reasonOf(invented, true), 'fail with 500');
 });
 
+test('a reason has only the first word of a path, and no path that just two clients use', () => {
+  function reasonAt(path: string, clients: number) {
+    const visits = (status: number): Traffic => ({ extra: (at) => [{ path, client: 100 + (at % clients), status }] });
+    return installedTwoMinutesAgo(visits(200), { withText: true }).play(120, visits(502))[0]?.reason;
+  }
+  assert.equal(reasonAt('/users/alice/invoices', 5), 'fail with 502, mostly at /users/*');
+  assert.equal(reasonAt('/api/v1/Orders?key=abc', 5), 'fail with 502, mostly at /api/v1/Orders');
+  assert.equal(reasonAt('/qwkzmxhdbrtplvne', 5), 'fail with 502');
+  assert.equal(reasonAt('/share', 2), 'fail with 502');
+});
+
 test('a status that a server has invented is not mistaken for the size after it', () => {
-  assert.equal(parseAccessLine('10.0.0.1 - - [01/Jan/2027:10:00:00 +0000] "GET / HTTP/1.1" 555 200')?.status, 555);
+  for (const status of [555, 999])
+    assert.equal(
+      parseAccessLine(`10.0.0.1 - - [01/Jan/2027:10:00:00 +0000] "GET / HTTP/1.1" ${status} 200`)?.status,
+      status,
+    );
 });
 
 test('a front page that has always been missing for some clients is no outage', () => {

@@ -83,9 +83,9 @@ export function createPlannedHolds(ports: AlertContext, plans: HostPlans): Plann
 
   function endOfWait(change: PlannedChange, rule: Rule, subject: string, calmMs = Number.POSITIVE_INFINITY): Millis {
     const { untilMs, limitMs, endedMs } = change;
-    if (!meansDown(rule) && rule.severity !== 'critical') return limitMs;
     // Only good requests end the alert of a site, and a quiet one has few.
     if (rule.about === 'site') return clock.now() - calmMs >= untilMs ? untilMs : limitMs;
+    if (!meansDown(rule) && rule.severity !== 'critical') return limitMs;
     const check = isAboutCheck(rule) ? ports.checks().get(subject)?.check : undefined;
     if (check === undefined) return rule.fn === 'last' ? untilMs : Math.min(limitMs, untilMs + rule.windowMs);
     // Its last result may be from before the end.

@@ -46,7 +46,7 @@ export const countLogsCommand: Command = {
   summary: SUMMARIES['count-logs'],
   flags: {
     to: { value: 'FILE', help: 'keep the totals in this file (default: print them as lines of JSON)' },
-    journal: { help: 'also pass on the text of lines about failures' },
+    journal: { help: 'also pass on the text of lines about failures, and the first word of paths that fail' },
     containers: { value: 'on|off', default: 'on', help: 'read the logs of the containers of Docker and Podman' },
     'host-root': { value: 'DIR', help: 'in a container: read the logs of the host, whose / is at this directory' },
   },

@@ -42,7 +42,7 @@ export const connectionsFlag: Flag = {
 };
 
 export const journalFlag: Flag = {
-  help: 'add the last log lines to the alerts about units, containers and OOM kills, and count the errors of units; only admins and operators see the lines',
+  help: 'add the last log lines to the alerts about units, containers and OOM kills, and count the errors of units; only admins and operators see the lines. Alerts about sites name the first word of a failing path',
 };
 
 export const agentFlags: Command['flags'] = {

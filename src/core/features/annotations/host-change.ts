@@ -116,7 +116,7 @@ export function changeText(
   const noun = kind === 'packages' ? 'package' : kind === 'image' ? 'container' : 'unit';
   const parts = more > 0 ? [...names, `${more} more ${noun}${more === 1 ? '' : 's'}`] : names;
   const subject = parts.length === 1 ? parts.join() : `${parts.slice(0, -1).join(', ')} and ${parts.at(-1)}`;
-  if (count === 1 && first.detail === SAME_IMAGE) return `${subject} was replaced`;
+  if (things.some(({ detail }) => detail === SAME_IMAGE)) return `${subject} ${count === 1 ? 'was' : 'were'} replaced`;
   const isAlike = things.every(({ verb }) => verb === first.verb);
   return `${subject} ${isAlike ? VERBS[first.verb][Number(count > 1)] : kind === 'packages' ? 'were changed' : VERBS.restarted[1]}`;
 }

@@ -13,7 +13,7 @@ export type ProbeInput = Pick<
 
 export interface ProbeResult {
   readonly up: boolean;
-  /** A few words such as `connection refused`, `status 502` or `no answer within 10s`; '' if it is up. Never a part of a path, a header or a body. */
+  /** A few words such as `connection refused`, `status 502` or `no answer within 10s`; '' if it is up. Of a path, a header or a body, it has at most the title of the page. */
   readonly reason: string;
   /** The time of the whole run, also of a failed one. */
   readonly durationMs: Millis;

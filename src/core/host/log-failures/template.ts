@@ -25,10 +25,15 @@ const WORDS = anyOf(
   /\b(?:denied|rejected|bounced|forbidden|unauthorized|unavailable|unreachable|timed out|deadline exceeded|giving up)\b/,
   /\b(?:status|code|http|returned|answered|responded|response)(?:_?code| with)?[":= ]{1,3}(?:5\d\d|40[13]|429)\b(?! ?(?:ms|bytes|rows))/,
 );
+const FAILURE_KEY =
+  /\b\w{0,20}(?:err|exception|fatal|panic|fail|reject|bounce|denied|refused|forbidden|un(?:reachable|available|authorized))\w{0,20}["']?[=:] ?/;
+const EMPTY_VALUE =
+  /(?:["']?0(?:\.0+)?|null|<?nil|none|false|""|''|(?:map)?\[ ?\]|\{ ?(?:["']\w{1,20}["']: ?0,? ?){0,5}\})(?![\w.:])/;
 /** Such as `0 failed`, `NOERROR`, `"error":null`, and the words in paths, addresses and names of hosts. */
 const NO_FAILURE = anyOf(
   'gi',
-  /(?<![\w:.=-])(?:0 |no[ _-]?|without )(?:err|fail|reject)\w*|\b(?:err|exception|fail|reject|bounce)\w*"?[=:] ?(?:0|null|<?nil|none|false|""|\{\}|\[\])(?![\w.:])/,
+  /(?<![\w:.=-])(?:0 |no[ _-]?|without )(?:err|fail|reject)\w*/,
+  new RegExp(`${FAILURE_KEY.source}${EMPTY_VALUE.source}`),
   /(?<!input|\bi)[/@][^\s"',]*|(?<![\w.-])(?:[\w-]{1,63}\.){1,9}(?:com|org|net|io|example|test|local)\b/,
 );
 /** The program reports a success, or writes for its developers. */

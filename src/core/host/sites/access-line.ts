@@ -62,7 +62,7 @@ function fromStatus(head: string, gap: string, tail: string): string[] | null {
       ),
     );
   // A server may invent a status. It then stands in the usual place, and the size follows.
-  if (/^5\d\d$/.test(after[0] ?? '') && /^\d+$/.test(after[1] ?? '') && !figures.some((word) => STATUS.test(word)))
+  if (/^[5-9]\d\d$/.test(after[0] ?? '') && /^\d+$/.test(after[1] ?? '') && !figures.some((word) => STATUS.test(word)))
     return after;
   for (const words of [after.slice(0, 1), figures, after]) {
     const at = words.findIndex((word) => STATUS.test(word));

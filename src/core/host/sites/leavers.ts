@@ -3,8 +3,9 @@
 import type { Millis } from '../../base/ids.ts';
 
 /** Nobody has waited before a run has lasted this long. */
-const WAIT_MS: Millis = 5_000;
-const CHANCE = 0.01;
+const WAIT_MS: Millis = 10_000;
+/** Each 499 is tested anew, so a larger chance would soon be met. */
+const CHANCE = 1e-5;
 /** At least this share of visitors is taken to leave by themselves. */
 const SHARE_MIN = 0.05;
 /** An outage adds no more than this to the usual share. */

@@ -11,8 +11,8 @@ export interface Route extends Pace {
   readonly id: number;
   /** Its path without anything that may be an id or a secret; '' if no text may leave the counter. */
   readonly shape: string;
-  /** How often it has served another client than before. */
-  turns: number;
+  /** The first few different clients that it has served. */
+  readonly users: Client[];
   /** Rises with each success, and stays once it is `MANY`. Until then, refusals between successes lower it. So a login is seldom proven. */
   credit: number;
   /** The answers since the last success, and the time of the first of them. */
@@ -37,7 +37,6 @@ export interface Route extends Pace {
 const PROVEN = 3;
 /** So many answers of one kind are no chance. */
 const MANY = 20;
-const SHAPE_LENGTH_MAX = 60;
 const LONG_POLL_MS = 10_000;
 const STREAM = /poll(?:ing)?\b|\b(?:(?:web)?socket|ws|sse|events|stream|cable|watch=)\b/i;
 const ASKS_TO_WAIT = /[?&][\w-]{0,20}(?:timeout|wait)[\w-]{0,20}=[1-9]/i;
@@ -51,13 +50,14 @@ const pageOf = ({ method, path }: Access): string =>
 const parentOf = (page: string): number => hash32(page.replace(/(?<=[^ ]\/)[^/?]+\/?(?:\?.*)?$/, '*'));
 
 /** Only a path that has worked for several clients is named. So no visitor can invent it, and it is nobody's own. */
-export const publicPath = ({ shape, turns }: Route): string => (turns >= PROVEN ? shape : '');
+export const publicPath = ({ shape, users }: Route): string => (users.length >= PROVEN ? shape : '');
 
-const shapeOf = (path: string): string =>
-  path
-    .replace(/\?.*/, '')
-    .replace(/[^/]+/g, (part) => (/^(?:[a-z_.-]{1,19}|v\d)$/.test(part) ? part : '*'))
-    .slice(0, SHAPE_LENGTH_MAX);
+/** `/users/ann/invoices` gives `/users/*`. What follows the first word is often a name or a secret. */
+function shapeOf(path: string): string {
+  const [, start, rest] =
+    /^((?:\/api)?(?:\/v\d)?\/(?:[a-z_-]{1,14}(?:\.[a-z]{1,4})?)?)(?:(\/[^?]*)?(?:\?.*)?)$/i.exec(path) ?? [];
+  return start === undefined ? '' : start + (rest === undefined ? '' : '/*');
+}
 
 export const isFrontPage = (access: Access): boolean => pageOf(access) === 'GET /';
 const isMissing = ({ status }: Access): boolean => status === 404 || status === 410;
@@ -123,7 +123,7 @@ export class Routes {
       this.#strays.get(id) ?? {
         id,
         shape: this.#namesPaths ? shapeOf(path) : '',
-        turns: 0,
+        users: [],
         credit: 0,
         misses: 0,
         missedMs: 0,
@@ -150,7 +150,7 @@ export class Routes {
     route.misses = 0;
     route.streak = null;
     route.refusals = 0;
-    if (route.servedTo !== client) route.turns++;
+    if (route.users.length < PROVEN && !route.users.includes(client)) route.users.push(client);
     route.servedInRow = route.servedTo === client ? route.servedInRow + 1 : 1;
     route.servedTo = client;
     route.servedMs = atMs;

@@ -28,12 +28,16 @@ const LATELY_MS: Millis = 2 * 60_000;
 /** The kernel takes so much of an answer at once. The rest goes at the pace of the client, which may be that of a poor mobile link. */
 const BUFFERED_BYTES = 100_000;
 const BYTES_PER_MS = 100;
-const BOT = /bot\b|crawl|spider|slurp|externalhit/i;
-const FOR_BOTS = /^\/(?:robots\.txt|(?:app-)?ads\.txt|[\w-]{0,30}sitemap[\w-]{0,30}\.xml)/;
+/** Robots name themselves, or give an address for complaints. Cubot makes phones. */
+const ROBOT = /(?<!cu)bot\b|crawl|spider|scan|zgrab|\(compatible; (?!MSIE)|\+http/i;
+/** Nobody reads these files, and nobody misses them. */
+const FOR_ROBOTS =
+  /^\/(?:robots\.txt|favicon\.ico|(?:app-)?ads\.txt|[\w-]{0,30}sitemap[\w-]{0,30}\.xml|\.well-known\/security\.txt)/;
 
-/** A crawler only reads. A "bot" that posts, such as that of a chat, delivers the work of people. */
+/** A program that writes or calls an API does the work of people, even if its name is that of a robot. */
 const isBot = ({ agent, method, path }: Access): boolean =>
-  !/^(?:POST|PUT|PATCH|DELETE)$/.test(method) && (BOT.test(agent) || FOR_BOTS.test(path));
+  FOR_ROBOTS.test(path) ||
+  (ROBOT.test(agent) && !/^(?:POST|PUT|PATCH|DELETE)$/.test(method) && !path.startsWith('/api/'));
 const isCheck = ({ agent }: Access): boolean => agent.startsWith('vedette');
 /** The name of every browser begins with Mozilla. */
 const isProgram = ({ agent }: Access): boolean => /^(?!Mozilla)[a-z]/i.test(agent);

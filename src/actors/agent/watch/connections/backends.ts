@@ -2,6 +2,7 @@
 import { remembered } from '../../../../core/base/cached.ts';
 import { PROGRAM_NAME } from '../../../../core/data/model/program.ts';
 import { sourceOfLabels } from '../../../../core/host/log-failures/sources.ts';
+import { serviceNamed } from '../../../../core/host/services/catalog.ts';
 import { familyOf } from '../../../../core/host/services/families.ts';
 import { isPath } from '../../../../core/host/waits/network-tables.ts';
 import type { WebServer } from '../certificates/web-servers.ts';
@@ -15,7 +16,9 @@ export type NoteBackend = (front: string, backend: string) => void;
 export const ANY_CLIENT = '*';
 /** The front of every database. An application may connect to it too briefly to be seen, so it counts for all sites of its host. */
 export const ANY_SITE = '/';
-const DATABASES = ['mysql', 'postgresql', 'pgbouncer', 'mongodb', 'redis', 'memcached', 'elasticsearch'];
+
+/** @param name that of a program, a unit or a container. The program of Elasticsearch is `java`. */
+const isDatabase = (name: string): boolean => serviceNamed(familyOf(name))?.kind === 'database';
 
 const wordsIn = (text: string) => new Set(text.match(/:\d+|(?<=\/\/)[\w.-]+|[\w./-]+(?=:\d)|\/\w[\w./-]+/g));
 const wordsOf = remembered(({ text, logged }: WebServer) => ({ all: wordsIn(text), logged: wordsIn(logged) }));
@@ -34,7 +37,7 @@ export function findBackends(
   for (const own of networks) {
     for (const port of own.listening.keys()) {
       note(ANY_CLIENT, sourceAt(own, port));
-      if (DATABASES.includes(familyOf(ownerOf(own, port)[PROGRAM_NAME] ?? ''))) note(ANY_SITE, sourceAt(own, port));
+      if (Object.values(ownerOf(own, port)).some(isDatabase)) note(ANY_SITE, sourceAt(own, port));
     }
     // The containers of a pod share their listeners.
     if (own.container !== '' && own.listening.size > 0)

@@ -1,6 +1,6 @@
 // The built-in rules about containers. The agent tells a crash from a deliberate stop, and gives a container one problem at a time
 // (core/host/containers/problem.ts).
-import { type Entries, hasProblem, MEMORY_FULL } from './entry.ts';
+import { type Entries, hasProblem, HIGH_USE, MEMORY_FULL } from './entry.ts';
 
 const CONTAINER = 'Container {labels.container.name} on {host}';
 
@@ -73,7 +73,8 @@ export const OF_CONTAINERS: Entries = {
     metric: 'container.pids.utilization',
     threshold: 0.95,
     recover: 0.8,
-    for: '20s',
+    ...HIGH_USE,
+    usedUpAt: 0.97,
     words: 'A container uses more than {share} of its limit on processes and threads',
     message: `${CONTAINER} has no room for more processes or threads`,
     why: 'At its limit, every fork and every new thread fails. Look for a leak, or raise --pids-limit.',

@@ -8,6 +8,7 @@ const SYMPTOM: Entry = {
   for: `${sites.failingMs / 1000}s`,
   reasons: 'site.problem.reason',
   ages: 'site.problem.age',
+  calms: 'site.problem.calm',
   parts: 'site.problem.part',
   unit: 'share',
   about: 'site',
@@ -20,7 +21,6 @@ export const OF_SITES: Entries = {
   'requests-failing': {
     ...SYMPTOM,
     metric: 'site.problem{site.problem=failing}',
-    calms: 'site.problem.calm',
     rests: false,
     severity: 'critical',
     words: 'Far more requests to a site fail than usual',
