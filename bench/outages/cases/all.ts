@@ -6,6 +6,7 @@ import { fresh } from './fresh.ts';
 import { doomed, patched } from './hosts.ts';
 import { mariadb } from './mariadb.ts';
 import { nginx } from './nginx.ts';
+import { ordinary } from './ordinary.ts';
 import { postgresql } from './postgresql.ts';
 import { postmortems } from './postmortems.ts';
 import { programs } from './programs.ts';
@@ -21,6 +22,7 @@ export const GROUPS: Readonly<Record<string, readonly Host[]>> = {
   postmortems,
   fresh,
   whole,
+  ordinary,
 };
 
 export const HOSTS: readonly Host[] = Object.values(GROUPS).flat();

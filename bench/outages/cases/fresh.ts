@@ -6,10 +6,10 @@ import { deploy, FPM, onlyCart, quietSite, SHOP, siteOutage } from '../site.ts';
 
 const everyPage = (result: string): RegExp => new RegExp(`^/ ${result} /cart.php ${result} /search.php ${result}$`);
 
-const POSTGRESQL: readonly string[] = ['postgresql', 'postgresql@15-main', 'postgres', 'psql'];
-const PSQL = 'psql postgresql://shop:secret@127.0.0.1/shop';
-const asAdministrator = (statements: string): string => `runuser -u postgres -- psql shop -c "${statements}"`;
-const DATABASE = `runuser -u postgres -- createdb shop
+export const POSTGRESQL: readonly string[] = ['postgresql', 'postgresql@15-main', 'postgres', 'psql'];
+export const PSQL = 'psql postgresql://shop:secret@127.0.0.1/shop';
+export const asAdministrator = (statements: string): string => `runuser -u postgres -- psql shop -c "${statements}"`;
+export const DATABASE = `runuser -u postgres -- createdb shop
 ${asAdministrator(`CREATE ROLE shop LOGIN PASSWORD 'secret';
 CREATE TABLE products (id integer PRIMARY KEY, name text);
 INSERT INTO products SELECT id, 'Product ' || id FROM generate_series(1, 500) id;
@@ -17,7 +17,7 @@ CREATE VIEW catalog AS SELECT name FROM products;
 GRANT ALL ON products, catalog TO shop`)}`;
 const query = (statement: string): string => `$database = new PDO('pgsql:host=127.0.0.1;dbname=shop', 'shop', 'secret');
 $rows = $database->query('${statement}')->fetchAll();`;
-const PRODUCT = query('SELECT name FROM products WHERE id = 7');
+export const PRODUCT = query('SELECT name FROM products WHERE id = 7');
 
 const REDIS = "$redis = new Redis(); $redis->connect('127.0.0.1', 6379, 2);";
 const SESSION = `${REDIS} $redis->setEx('session:7', 600, 'guest');`;
