@@ -1,6 +1,9 @@
-import { parentPort, workerData } from 'node:worker_threads';
+import { parentPort } from 'node:worker_threads';
 import type { Chart } from './chart.ts';
 import { drawChart } from './draw-chart.ts';
 import { layOutChart } from './lay-out-chart.ts';
 
-parentPort?.postMessage(drawChart(await layOutChart(workerData as Chart)));
+// A failure ends the thread, and draw-in-thread.ts gets the error.
+parentPort?.on('message', (chart: Chart) => {
+  void layOutChart(chart).then((placed) => parentPort?.postMessage(drawChart(placed)));
+});
