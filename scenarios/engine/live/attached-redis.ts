@@ -1,7 +1,7 @@
 // The Redis of a cluster that is already running (`--attach`). The run does not own its processes, so it causes faults by commands that
 // Redis ends by itself, and that destroy nothing.
 import type { ClusterStatus } from '../../../src/actors/base/api/admin-service.ts';
-import { type OpenRedisLink, redisCommand } from '../../../src/actors/storage/redis/link.ts';
+import { type OpenRedisLink, redisCommand, type RedisLink } from '../../../src/actors/storage/redis/link.ts';
 import { openRedis } from '../../../src/actors/storage/redis/open-redis.ts';
 import { askSentinelsToFailOver, createRedisLinks } from '../../../src/actors/transports/redis-link.ts';
 import { describeError, invalidArgument } from '../../../src/core/base/errors.ts';
@@ -24,19 +24,37 @@ export const ATTACHED_KINDS: readonly string[] = ['pause', 'slow', 'failover'];
 const PAUSE = { stillMs: 2_000, everyMs: 500 };
 const FAILOVER_MS: Millis = 60_000;
 
+/** A connection to the primary. It opens with the first command, and again after it has ended. */
+function keepLink(open: OpenRedisLink) {
+  let opening: Promise<RedisLink> | null = null;
+  const connect = () =>
+    new Promise<RedisLink>((resolve, reject) => {
+      const link = open('primary', 'vedette-scenario', {
+        opened: () => resolve(link),
+        ended(reason) {
+          opening = null;
+          reject(new Error(reason));
+        },
+      });
+    });
+  return {
+    async ask(name: string, ...args: readonly (string | number)[]): Promise<string> {
+      opening ??= connect();
+      const link = await opening;
+      return new Promise((resolve, reject) => {
+        link.send(redisCommand(name, '', ...args), (error, reply) =>
+          error === null ? resolve(String(reply)) : reject(error),
+        );
+      });
+    },
+    close: () => void opening?.then((link) => link.close()).catch(() => {}),
+  };
+}
+
 /** Sends one command to the primary, on a connection of its own. */
 function ask(open: OpenRedisLink, name: string, ...args: readonly (string | number)[]): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const link = open('primary', 'vedette-scenario', {
-      ended: (reason) => reject(new Error(reason)),
-      opened: () =>
-        link.send(redisCommand(name, '', ...args), (error, reply) => {
-          link.close();
-          if (error === null) resolve(String(reply));
-          else reject(error);
-        }),
-    });
-  });
+  const link = keepLink(open);
+  return link.ask(name, ...args).finally(link.close);
 }
 
 /** Brokers tell their Redis without its login. That comes from VEDETTE_STORAGE, if it names the same servers. */
@@ -76,9 +94,14 @@ export async function attachRedis(dashboard: string, { steps, seed }: Scenario):
   async function hold({ stillMs, everyMs }: typeof PAUSE): Promise<Effect> {
     // The connections of all clients, without the two of this run.
     const connections = (await ask(links, 'client', 'list', 'type', 'normal')).trim().split('\n').length - 2;
-    const pause = () => ask(links, 'client', 'pause', stillMs, 'write');
+    // A new connection tries a write, so it would open only after the pause.
+    const link = keepLink(links);
+    const pause = () => link.ask('client', 'pause', stillMs, 'write');
     let renewal: Promise<unknown> = pause();
-    await renewal;
+    await renewal.catch((error: unknown) => {
+      link.close();
+      throw error;
+    });
     const renewing = repeat(clock, everyMs, () => (renewal = pause().catch(() => {})));
     return {
       touched: () => Math.max(0, connections),
@@ -86,7 +109,7 @@ export async function attachRedis(dashboard: string, { steps, seed }: Scenario):
       async heal() {
         renewing.cancel();
         await renewal;
-        await ask(links, 'client', 'unpause');
+        await link.ask('client', 'unpause').finally(link.close);
       },
     };
   }
