@@ -105,7 +105,7 @@ test('a built-in rule can be changed field by field', async () => {
   const { rule } = await put('rules/cpu-high', { off: true, threshold: '50 %' });
   assert.equal(
     [rule['metric'], rule['for'], rule['recover'], rule['off']],
-    ['system.cpu.utilization', '2m', 0.45, true],
+    ['system.cpu.utilization', '15m', 0.45, true],
   );
 });
 
