@@ -450,6 +450,19 @@ test('a container holds the check of the port that it publishes, and no other', 
   assert.equal(await news(30), ['ops: worse container-failed/web [check-down/p8080, check-down/p9090]']);
 });
 
+test('when a check is paused, the one that it has held back is told at once', async () => {
+  const { host, news, put, down, runChecks } = await started();
+  host('web', { [failed('app')]: 0 });
+  runChecks();
+  const check = (name: string) => ({ url: `http://web/${name}`, every: '5s' });
+  for (const name of ['a', 'b']) await put(`checks/${name}`, check(name));
+  await news(15);
+  down.add('http://web/a').add('http://web/b');
+  assert.equal(await news(60), ['ops: check-down/b [check-down/a]']);
+  await put('checks/b', { ...check('b'), paused: true });
+  assert.equal(await news(10), ['ops: check-down/a; over check-down/b']);
+});
+
 test('a dead engine holds its containers, although they are noticed first', async () => {
   const { host, news } = await started();
   const engine = 'container.engine.ok{container.runtime=docker}';

@@ -22,7 +22,7 @@ import type { Hold } from './hold.ts';
 import type { Inhibition } from './inhibition.ts';
 import { joinOutages, type Listener, wasSent } from './join-outages.ts';
 import { type Episodes, episodesIn } from './naming.ts';
-import { mayJoin, type Outages, outagesIn } from './outage.ts';
+import { isCalledOff, mayJoin, type Outages, outagesIn } from './outage.ts';
 import { Index, type Table, tableOf } from './table.ts';
 
 export interface Inhibitor extends Pick<Episodes, 'isNamed' | 'episodeOf'> {
@@ -199,6 +199,7 @@ export function createInhibitor(
     if ('shown' in row && !row.replaces && comesLate(source, target, outages)) return false;
     if (row.isFromFile && !isFromPrometheus(source) && !hasReceiver(source)) return false;
     if (source.state !== 'ended') return true;
+    if (isCalledOff(source)) return false;
     // A problem that begins well after the end of the source is a new one.
     if (target.beganMs > source.sinceMs + lagMs) return false;
     const rule = rules.get(target.rule);

@@ -16,7 +16,7 @@ import type { AgreedAlert } from '../alert-log.ts';
 import type { Rule } from '../rules/rule.ts';
 import { OUTAGE_ROW, settlingMs } from './built-in.ts';
 import type { Hold } from './hold.ts';
-import { hostOfAlert, isHarm, type Outage, type Outages } from './outage.ts';
+import { hostOfAlert, isCalledOff, isHarm, type Outage, type Outages } from './outage.ts';
 
 export interface Joining {
   /** The trees that ties and users have made. */
@@ -65,6 +65,7 @@ function maySpeak(speaker: AgreedAlert, head: AgreedAlert, tree: AgreedAlert[], 
   const fired = tree.filter(({ state, firedMs }) => state !== 'ended' && firedMs > 0);
   if (speaker.state !== 'ended')
     return fired.every((alert) => mayHide(speaker, alert) || (speaker.state === 'recovering' && !isCritical(alert)));
+  if (isCalledOff(speaker)) return false;
   const graceMs = settlingMs(rules.get(head.rule)) + (head.ties?.lagMs ?? 0);
   const isInGrace = Math.abs(now - (outages.lastHarmOf(speaker) ?? speaker).sinceMs) < graceMs;
   const sentMs = Math.max(...speaker.deliveries.map(({ atMs }) => atMs));

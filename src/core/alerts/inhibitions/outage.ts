@@ -45,6 +45,9 @@ export const isHarm = ({ host, ties }: Pick<Timed, 'host' | 'ties'>, rule: Rule 
 export const mayJoin = (alert: Timed, rule: Rule | undefined): boolean =>
   rule?.isBuiltIn === true && !watchesOffline(rule) && hostOfAlert(alert) !== '';
 
+/** True if its check was paused or deleted. Nothing has recovered then, so the alerts that it has held back get no time to do so. */
+export const isCalledOff = ({ host, endNote }: AgreedAlert): boolean => host === '' && Boolean(endNote);
+
 const endOf = ({ state, sinceMs }: AgreedAlert): Millis => (state === 'ended' ? sinceMs : Number.POSITIVE_INFINITY);
 const beginningOf = ({ outageMs, beganMs }: AgreedAlert): Millis => outageMs ?? beganMs;
 
