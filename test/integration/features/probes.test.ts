@@ -83,7 +83,7 @@ const text = (expected: string) => ({ expect: { text: expected } });
 
 test.after.each(() => until('no connection is left open', () => connections.open.size === 0));
 
-test('a failed check quotes the title of the page, unless that only repeats the status, or the check has secrets', async () => {
+test('a failed check quotes the title of the page, unless that only repeats the status, or may show a secret', async () => {
   const titles: string[] = [];
   const server = createServer(({ url = '' }, response) => {
     const [, status, number] = url.split('/');
@@ -103,8 +103,9 @@ test('a failed check quotes the title of the page, unless that only repeats the 
   assert.equal(await verdict(at(502, '502 Bad Gateway')), 'status 502');
   assert.match(await verdict(at(200, 'Back soon'), text('Cart')), /; the page says "Back soon"$/);
   assert.doesNotMatch(await verdict(at(200, 'Inbox of Ann'), { ...text('Cart'), headers: { Cookie: 'a=1' } }), /Ann/);
-  for (const status of [404, 500])
+  for (const status of [404, 500, 503])
     assert.equal(await verdict(`${at(status, 'No topic hunter22')}/hunter22`), `status ${status}`);
+  assert.match(await verdict(`${at(503, 'Back soon')}/latest?full=1`), /Back soon/);
   server.close();
 });
 

@@ -1,4 +1,5 @@
 // One run of an HTTP or HTTPS check. Each request, also after a redirect, has its own connection.
+import { unescape } from 'node:querystring';
 import { canonicalHost } from '../../../core/features/checks/addresses.ts';
 import { expectsStatus } from '../../../core/features/checks/expect.ts';
 import { type ProbeInput, statusReason } from '../../../core/features/checks/probe.ts';
@@ -48,6 +49,21 @@ function serverOf(url: URL, first: URL, hostHeader = ''): URL {
   return server;
 }
 
+/** A page that says that a server is unavailable shows nothing that a secret protects. But it may repeat the request. */
+const UNAVAILABLE = new Set([502, 503, 504]);
+
+/** True if the quoted title shares four characters in a row with the request, apart from the name of the server. */
+function repeatsRequest(clause: string, { url, headers, body }: ProbeInput): boolean {
+  const { username, password, pathname, search } = toUrl(url);
+  const parts = [username, password, pathname, search, body, ...Object.values(headers)];
+  const request = parts
+    .flatMap((part) => [part, unescape(part)])
+    .join()
+    .toLowerCase();
+  const title = clause.slice(clause.indexOf('"')).toLowerCase();
+  return Array.from(title.matchAll(/(?=(.{4}))/g)).some(([, piece = '']) => request.includes(piece));
+}
+
 export async function probeHttp(run: Run, network: Network, tls: TlsSettings, input: ProbeInput): Promise<void> {
   const { url: first, headers: login } = splitCredentials(input.url);
   const { host: site, ...secrets } = lowerCaseNames({ ...login, ...input.headers });
@@ -84,7 +100,8 @@ export async function probeHttp(run: Run, network: Network, tls: TlsSettings, in
     }
     if (!REDIRECTS.has(status) || headers.location === undefined) {
       run.missing = () => statusReason(status);
-      throw new Down(statusReason(status) + (mayQuote ? await readTitleClause(response) : ''));
+      const clause = mayQuote || UNAVAILABLE.has(status) ? await readTitleClause(response) : '';
+      throw new Down(statusReason(status) + (mayQuote || !repeatsRequest(clause, input) ? clause : ''));
     }
     socket.destroy();
     if (redirects === limits.checks.redirectsMax) throw new Down(`more than ${redirects} redirects`);
