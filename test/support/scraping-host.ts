@@ -32,7 +32,6 @@ export function hostOf(cluster: World, page: string) {
               clients: cluster.client,
               random: createRandom('scraper'),
               ...identity,
-              version: 'test',
               intervalMs: 5_000,
               targets: [{ job: 'shop', url: 'http://me:secret@shop/metrics' }],
               async *fetchPage() {

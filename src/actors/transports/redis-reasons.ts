@@ -23,6 +23,8 @@ export function reasonOf(error: Error & { readonly lastNodeError?: Error }, stor
   const { message } = error.lastNodeError ?? error;
   const sentinels = /^All sentinels are unreachable[^.]*\.(?: Last error: (.*))?$/.exec(message);
   if (sentinels !== null) return reasonOfSentinels(sentinels[1], storage);
+  if (message.startsWith('WRONGPASS '))
+    return `${NEEDS_LOGIN}: the user or the password in --storage is wrong (${message})`;
   if (LOGIN_REFUSED.test(message))
     return `${NEEDS_LOGIN}; give it in --storage, as user:password@ before the address (${message})`;
   if (message.includes('cluster support disabled'))

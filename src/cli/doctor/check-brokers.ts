@@ -1,5 +1,4 @@
 // The part of `vedette doctor` that checks the brokers: they must be reachable and ready, and their clocks and versions must match this host's.
-import type { Health } from '../../actors/broker/broker-health.ts';
 import type { Credentials } from '../../actors/transports/credentials.ts';
 import { describeError } from '../../core/base/errors.ts';
 import { limits } from '../../core/base/limits.ts';
@@ -54,9 +53,13 @@ export async function checkBrokers(
             state: 'warning',
             text: `${id} answers with HTTP status ${status}, so its version and clock are unknown`,
           });
-        const { reasons = [] } = (await fetchJson(httpAddress, '/readyz')).body as Partial<Health>;
+        const { reasons = [], storage } = (await fetchJson(httpAddress, '/readyz')).body as Partial<
+          Json<'BrokerHealth'>
+        >;
         if (reasons.length > 0)
           findings.push({ about: 'broker', state: 'bad', text: `${id} is not ready: ${reasons.join('; ')}` });
+        if (storage?.state === 'degraded')
+          findings.push({ about: 'storage', state: 'bad', text: `${id} cannot use ${storage.url}: ${storage.reason}` });
       } catch (error) {
         const advice = 'Agents do not need this port. Without it, clocks and versions cannot be compared';
         findings.push({ ...unreachable(id, httpAddress, error), ...(needsHttp ? {} : { state: 'warning', advice }) });

@@ -118,6 +118,14 @@ test('the password is never shown', async ({ cluster }) => {
   assert.not.match([...texts, cluster.output()].join(), /hunter2/);
 });
 
+test('doctor says why the brokers cannot use their Redis', async ({ cluster, server }) => {
+  await server.kill();
+  const status = async () => JSON.stringify(await cluster.json('/api/v1/cluster/status'));
+  await until('the broker misses Redis', async () => (await status()).includes('"state":"degraded"'), 20_000);
+  const { output } = await run('doctor', '--brokers', cluster.brokers.join());
+  assert.match(output, /✘ storage +broker-1 cannot use redis:\/\/127/);
+});
+
 for (const [storage, message] of [
   ['redis+sentinel://a:1', /name of the primary is missing/],
   ['redis://a:1?tll=1h', /unknown option "tll"; did you mean ttl/],

@@ -152,7 +152,8 @@ export function createConnection(ports: ConnectionPorts): RedisConnection {
       busyBytes += size;
       link?.send(command, (error, reply) => {
         busyBytes -= size;
-        const problem = command.isOptional === true ? null : error;
+        // NOSCRIPT only asks for the text of a script.
+        const problem = command.isOptional === true || error?.message.startsWith('NOSCRIPT') ? null : error;
         ports.answered(clock.monotonic() - began, problem);
         if (problem !== null) checkError(problem);
         done(error, reply);

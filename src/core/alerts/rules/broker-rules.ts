@@ -163,8 +163,8 @@ export const BROKER_RULES: Entries = {
     for: '1m',
     afterOverloadMs: MINUTE_MS,
     words: "The brokers' Redis accepts no rows",
-    message: 'Redis does not accept rows',
-    why: 'It is down, refuses commands or is too slow. The brokers keep the rows, and write them when it is back.',
+    message: "The brokers' Redis does not accept rows",
+    why: 'It is down, refuses commands or is too slow; `vedette doctor` says why. The brokers keep the rows, and write them when it is back.',
   },
   'remote-write-failing': {
     ...ofAllBrokers('vedette_remote_write_failing'),

@@ -20,7 +20,7 @@ export const hasProblem = (thing: 'container' | 'systemd.unit', problem: string)
   metric: `${thing}.problem{${thing}.problem=${problem}}`,
 });
 /** Busy is not broken: a build or an import may take all that there is. Sooner, the alert is only evidence for an outage, unless `usedUpAt` is reached. */
-export const HIGH_USE: Entry = { for: '15m', isAboutUse: true };
+export const HIGH_USE = { for: '15m', isAboutUse: true } as const;
 export const MEMORY_FULL: Entry = { threshold: 0.95, recover: 0.9, ...HIGH_USE };
 export const UNIT = 'Unit {labels.systemd.unit.name} on {host}';
 /** Adds how a unit has failed, if the agent knows it. */
