@@ -1,5 +1,6 @@
 // The inspector, for any source (source.ts). All machines are on the left, with the chart of the chosen one beside them.
 import { createMemo, For, type JSX, Show } from 'solid-js';
+import { inOrder } from '../../parts/format.ts';
 import { Notice } from '../../parts/problem.tsx';
 import './inspector.css';
 import { query, setQuery } from '../../frame/address.ts';
@@ -13,7 +14,7 @@ import type { Source } from './source.ts';
 import { Timeline } from './timeline.tsx';
 import { isControl, processOf, stateAt, type Track, UNKNOWN } from './track.ts';
 
-const byId = (a: Track, b: Track): number => a.id.localeCompare(b.id, undefined, { numeric: true });
+const byId = (a: Track, b: Track): number => inOrder(a.id, b.id);
 
 const interest = ({ state }: Track): number =>
   state.startsWith('leader') ? 3 : /candidate/i.test(state) ? 2 : state === '' || state === UNKNOWN ? 0 : 1;

@@ -42,8 +42,10 @@ export function Messages(props: {
   /** The top and the bottom of the bar of each process that has one. */
   bars: ReadonlyMap<string, readonly [top: number, bottom: number]>;
 }) {
-  const length = () => props.range[1] - props.range[0];
-  const xOf = (at: number) => `${(100 * (at - props.range[0])) / length()}%`;
+  const length = createMemo(() => props.range[1] - props.range[0]);
+  /** The arrows are placed from this time. As time passes, only their group moves. */
+  const origin = createMemo(() => Math.floor(props.range[0] / length()) * length());
+  const xOf = (at: number) => `${(100 * (at - origin())) / length()}%`;
   /** The period, in milliseconds, from which one message is drawn. It changes only with the zoom, so the same messages stay as time passes. */
   const every = createMemo(() => 2 ** Math.ceil(Math.log2(length() / MESSAGES_ACROSS)));
   const drawn = createMemo(() => {
@@ -81,23 +83,25 @@ export function Messages(props: {
           </marker>
         )}
       </For>
-      <For each={inView()}>
-        {(message) => (
-          <line
-            x1={xOf(message.sentAt)}
-            x2={xOf(message.arrivedAt ?? message.sentAt)}
-            y1={heightsOf(message)[0]}
-            y2={heightsOf(message)[1]}
-            class="message"
-            data-tone={toneOf(message)}
-            data-pre={message.type.startsWith('preVote')}
-            data-lost={message.arrivedAt === null}
-            marker-end={hasHead(message) ? `url(#head-${toneOf(message)})` : undefined}
-          >
-            <title>{textOf(message)}</title>
-          </line>
-        )}
-      </For>
+      <g style={{ transform: `translateX(${(100 * (origin() - props.range[0])) / length()}%)` }}>
+        <For each={inView()}>
+          {(message) => (
+            <line
+              x1={xOf(message.sentAt)}
+              x2={xOf(message.arrivedAt ?? message.sentAt)}
+              y1={heightsOf(message)[0]}
+              y2={heightsOf(message)[1]}
+              class="message"
+              data-tone={toneOf(message)}
+              data-pre={message.type.startsWith('preVote')}
+              data-lost={message.arrivedAt === null}
+              marker-end={hasHead(message) ? `url(#head-${toneOf(message)})` : undefined}
+            >
+              <title>{textOf(message)}</title>
+            </line>
+          )}
+        </For>
+      </g>
     </svg>
   );
 }
