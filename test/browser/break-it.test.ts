@@ -34,6 +34,9 @@ test.before(async (context) => {
   context.page.on('pageerror', ({ message }) => context.problems.push(message));
 });
 
+// The map moves all the time, and Chromium draws without a graphics card. So only the first test has motion.
+test.after.each(({ page }) => page.emulateMedia({ reducedMotion: 'reduce' }));
+
 test.after(async ({ browser, cluster }) => {
   await browser.close();
   await cluster.stop();

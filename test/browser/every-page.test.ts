@@ -123,10 +123,7 @@ const doubts = (): Promise<string[]> => onScreen(`${UNSURE}, ${LOADING}`);
 
 async function falseClaims(address: string): Promise<string[]> {
   const admits = WITHOUT_DATA.test(address) || (await has(UNSURE));
-  return [
-    ...(await page.evaluate(claimsOfPage)),
-    ...(admits ? [] : ['it does not say that an answer is old or failed']),
-  ];
+  return admits ? page.evaluate(claimsOfPage) : ['it does not say that an answer is old or failed'];
 }
 
 /** The patterns of all pages, from their source. */

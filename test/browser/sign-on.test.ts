@@ -55,9 +55,10 @@ async function enter(page: Page, name: string): Promise<void> {
   await page.waitForURL(({ href }) => href.startsWith(url), { waitUntil: 'commit' });
 }
 
-async function logIn(name: string, next = ''): Promise<Page> {
+/** Ends at a small document, because the callers need only the cookie or the refusal. */
+async function logIn(name: string): Promise<Page> {
   const page = await newPage();
-  await page.goto(`${url}/login/start?next=${encodeURIComponent(next)}`);
+  await page.goto(`${url}/login/start?next=/vedette/api/v1/session`);
   await enter(page, name);
   return page;
 }
