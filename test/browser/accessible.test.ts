@@ -7,7 +7,7 @@ import type { Browser, Page } from 'playwright-core';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { expectAccessible } from '../support/accessible.ts';
-import { launchBrowser, systemMenu } from '../support/browser.ts';
+import { launchBrowser, systemMenu, visit } from '../support/browser.ts';
 import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
 
 const test = suite('accessibility');
@@ -66,14 +66,15 @@ test.after(async () => {
 async function check(path: string, loaded: string): Promise<void> {
   await page.setViewportSize({ width: 1366, height: 768 });
   await page.emulateMedia({ colorScheme: 'light' });
-  await page.goto(`${cluster.url}${path}`);
+  // The login pages are documents of their own, and have no script that follows the system's theme.
+  const isLogin = path.startsWith('/login');
+  await (isLogin ? page.goto(cluster.url + path) : visit(page, cluster.url + path));
   await page.locator('main').locator(loaded).first().waitFor();
   await expectAccessible(page);
 
   await page.setViewportSize({ width: 420, height: 860 });
   await page.emulateMedia({ colorScheme: 'dark' });
-  // The login pages have no script that follows the system's theme.
-  if (path.startsWith('/login')) await page.reload();
+  if (isLogin) await page.reload();
   await page.locator('html[data-theme="dark"]').waitFor();
   await expectAccessible(page);
 }
@@ -81,7 +82,7 @@ async function check(path: string, loaded: string): Promise<void> {
 for (const [path, loaded] of Object.entries(PAGES)) test(path, () => check(path, loaded));
 
 test('the page of an alert, and the open menu', async () => {
-  await page.goto(cluster.url);
+  await visit(page, cluster.url);
   const path = await page.getByRole('link', { name: 'See why' }).getAttribute('href');
   await check(path ?? '', 'text=Acknowledge');
   await systemMenu(page);

@@ -12,7 +12,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Json } from '../../src/actors/base/api/table/json.ts';
 import { expectAccessible } from '../support/accessible.ts';
-import { launchBrowser, watchProblems } from '../support/browser.ts';
+import { launchBrowser, visit, watchProblems } from '../support/browser.ts';
 import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
 import { failJob } from '../support/failed-job.ts';
 import { until } from '../support/until.ts';
@@ -113,7 +113,7 @@ test('the tab and the search are in the address, and a built-in rule keeps its w
 
 test('of two alerts with the same text, that of the link is first and marked', async () => {
   for (const rule of ['memory', 'twin']) {
-    await page.goto(links.get(rule) ?? '');
+    await visit(page, links.get(rule) ?? '');
     await page.locator('.alerts-here > :first-child', { hasText: `${rule} · from your link` }).waitFor();
     assert.is(await page.getByText('from your link').count(), 1);
   }
@@ -136,7 +136,7 @@ test('on a phone, one tap after the link in a message acknowledges its alert', a
 
 test('by keyboard, an acknowledgement gets a note and is undone, and the focus stays', async () => {
   const focused = (name: string) => button(name).and(page.locator(':focus')).waitFor();
-  await page.goto(pages.get('q8') ?? '');
+  await visit(page, pages.get('q8') ?? '');
   await button('Acknowledge').press('Enter');
   await focused('Add a note');
   await page.keyboard.press('Enter');
@@ -153,14 +153,14 @@ test('by keyboard, an acknowledgement gets a note and is undone, and the focus s
 });
 
 test('the link to an alert that is no longer kept leads to its host at that time', async () => {
-  await page.goto(`${cluster.url}/alerts/gone?host=web-1&at=1700000000000`);
+  await visit(page, `${cluster.url}/alerts/gone?host=web-1&at=1700000000000`);
   await page.getByRole('heading', { name: 'This alert is no longer listed' }).waitFor();
   const href = await page.getByRole('link', { name: /^web-1 at / }).getAttribute('href');
   assert.is(href, '/hosts/web-1?from=1699999100000&to=1700000300000');
 });
 
 test('a link by the id of an alert leads to its page, which shows its end', async () => {
-  await page.goto(links.get('q7') ?? '');
+  await visit(page, links.get('q7') ?? '');
   await page.getByRole('heading', { name: /^q7 of/ }).waitFor();
   await put('alerts/rules/q7', { promql: queues('a&b #1'), off: true });
   await page.getByText('ended at').waitFor();
@@ -187,7 +187,7 @@ test('a failing job is accepted as normal on its page, and that is undone in the
   await button('This is normal').waitFor({ state: 'detached' });
   await expectAccessible(page);
 
-  await page.goto(`${cluster.url}/alerts?tab=silences`);
+  await visit(page, `${cluster.url}/alerts?tab=silences`);
   const undo = page.getByRole('button', { name: /^Undo: .*report\.service/ });
   await undo.waitFor();
   await expectAccessible(page);
@@ -199,7 +199,7 @@ test('a failing job is accepted as normal on its page, and that is undone in the
 });
 
 test('on a phone, the controls of Hosts take two lines until they are opened', async () => {
-  await page.goto(`${cluster.url}/hosts`);
+  await visit(page, `${cluster.url}/hosts`);
   await button('Options').waitFor();
   assert.ok(((await page.locator('.head').boundingBox())?.height ?? 700) < 80);
   await button('Options').click();
@@ -280,7 +280,7 @@ test('an admin sets up a rotation with hours and an override, sees who is on cal
 });
 
 test('an admin adds an inhibition, and gives a check a parent', async () => {
-  await page.goto(`${cluster.url}/alerts?tab=inhibitions`);
+  await visit(page, `${cluster.url}/alerts?tab=inhibitions`);
   await page.getByText('offline-host').waitFor();
   await button('New inhibition').click();
   const dialog = page.getByRole('dialog');
@@ -293,7 +293,7 @@ test('an admin adds an inhibition, and gives a check a parent', async () => {
   assert.match((await alertsOf('twin'))[0]?.heldBy ?? '', /^memory\/web-1\//);
 
   await put('checks/router', { heartbeat: '1h' });
-  await page.goto(`${cluster.url}/checks?check=shop`);
+  await visit(page, `${cluster.url}/checks?check=shop`);
   await button('Edit').click();
   await dialog.getByLabel('Belongs to the host').fill('web-1');
   await dialog.getByLabel('Depends on the checks').fill('router');
@@ -307,13 +307,13 @@ test('jobs are not in one group with sites', async () => {
     await put(`checks/${name}`, { url: `${cluster.url}/api/nothing`, every: '1s', host: '' });
   await put('checks/backup', { heartbeat: '1h' });
   await fetch(`${cluster.url}/api/v1/checks/backup/ping?status=down`, { method: 'POST' });
-  await page.goto(`${cluster.url}/alerts`);
+  await visit(page, `${cluster.url}/alerts`);
   await page.locator('.alert', { hasText: 'Check backup is down' }).waitFor();
   await page.locator('.alert-group', { hasText: '3 sites blog, docs, wiki' }).waitFor();
 });
 
 test('an e-mail address leads to the fields for mail, which are tested before saving and edited without the password', async () => {
-  await page.goto(`${cluster.url}/alerts?tab=receivers`);
+  await visit(page, `${cluster.url}/alerts?tab=receivers`);
   await page.getByLabel('Name of the receiver').fill('Ops mail');
   await page.getByLabel('URL of the receiver').fill('ops@example.com');
   await button('Add').click();

@@ -7,7 +7,7 @@ import type { Browser, Page } from 'playwright-core';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Json } from '../../src/actors/base/api/table/json.ts';
-import { launchBrowser, query, watchProblems } from '../support/browser.ts';
+import { launchBrowser, query, visit, watchProblems } from '../support/browser.ts';
 import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
 import { until } from '../support/until.ts';
 
@@ -117,7 +117,7 @@ test('a dashboard opens with values that exist, in the places of its file, and a
 });
 
 test('a choice loads the variables after it, a list that is no longer wanted is given up, and the address has it all', async () => {
-  await page.goto(`${cluster.url}/dashboards/Queues?var-queue=out+(eu)&from=now-6h&to=now`);
+  await visit(page, `${cluster.url}/dashboards/Queues?var-queue=out+(eu)&from=now-6h&to=now`);
   await showsFigure('Sum', '2');
   assert.is(await query(page, 'window'), '21600');
   await page.route(/queue\/values.*pay/, () => {});
@@ -136,7 +136,7 @@ test('a choice loads the variables after it, a list that is no longer wanted is 
     [],
   );
 
-  await page.goto(`${cluster.url}/dashboards/Queues?var-team=mail&var-queue=in&var-queue=gone`);
+  await visit(page, `${cluster.url}/dashboards/Queues?var-team=mail&var-queue=in&var-queue=gone`);
   await showsFigure('Sum', '1');
   await page.getByText('not in the list').waitFor();
   await press('queue: in + gone');
@@ -158,7 +158,7 @@ test('one of 5,000 values is chosen by keyboard, and each limit and mistake says
       { title: '$pod', kind: 'number', repeat: 'pod', query: 'pods{pod=~"$pod"} + $plus', ...place(0, 3, 6, 8) },
     ],
   });
-  await page.goto(`${cluster.url}/dashboards/Pods`);
+  await visit(page, `${cluster.url}/dashboards/Pods`);
   await page.getByText('only the first 100 of the 5000 values of $pod').waitFor();
   await page.getByText('It waits for $b, but the variables use each other in a circle').waitFor();
   await page.getByText('It needs $a, which is not known').waitFor();
@@ -182,7 +182,7 @@ test('one of 5,000 values is chosen by keyboard, and each limit and mistake says
 test('Edit changes a panel and the variables, and no way of saving loses a field', async () => {
   const before = await stored();
   const [factor, sum, ...others] = before.panels;
-  await page.goto(`${cluster.url}/dashboards/Queues?edit=1&var-team=pay`);
+  await visit(page, `${cluster.url}/dashboards/Queues?edit=1&var-team=pay`);
   await press('Change: Sum');
   await page.getByLabel('Width').fill('6');
   await page.getByLabel('Kind').selectOption('Gauge');
@@ -228,7 +228,7 @@ test('dropped files say what will be drawn, and replace a dashboard only when as
     'ours.yml': 'dashboards:\n  Ours:\n    panels:\n      - { query: 1, unit: 1, decimals: 2 }\n',
     'notes.txt': 'no dashboard',
   };
-  await page.goto(`${cluster.url}/dashboards`);
+  await visit(page, `${cluster.url}/dashboards`);
   await page.getByRole('link', { name: 'Pods' }).waitFor();
   const dataTransfer = await page.evaluateHandle((entries) => {
     const transfer = new DataTransfer();

@@ -7,7 +7,7 @@ import type { Browser, Page } from 'playwright-core';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Json } from '../../src/actors/base/api/table/json.ts';
-import { launchBrowser, query, titleOf, watchProblems } from '../support/browser.ts';
+import { launchBrowser, query, titleOf, visit, watchProblems } from '../support/browser.ts';
 import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
 import { until } from '../support/until.ts';
 
@@ -70,7 +70,7 @@ test('a view of Explore is saved under a name, and follows the chosen hosts', as
 
 test('a save that has failed, or whose answer was lost, is tried again and adds one panel', async () => {
   await send('PUT', 'dashboards/twice', { panels: [] });
-  await page.goto(`${cluster.url}/explore?q=${MEMORY}`);
+  await visit(page, `${cluster.url}/explore?q=${MEMORY}`);
   const unavailable = { status: 503, json: { error: { code: 'UNAVAILABLE', message: 'no proposal was committed' } } };
   await page.route('**/api/v1/dashboards', (route) => route.fulfill(unavailable));
   let saves = 0;
@@ -94,7 +94,7 @@ test('a save that has failed, or whose answer was lost, is tried again and adds 
 test('a move whose answer was lost is not offered again once the page shows it', async () => {
   const panels = ['A', 'B', 'C'].map((title) => ({ title, queries: [{ promql: MEMORY }] }));
   await send('PUT', 'dashboards/moved', { panels });
-  await page.goto(`${cluster.url}/dashboards/moved?edit=1`);
+  await visit(page, `${cluster.url}/dashboards/moved?edit=1`);
   await page.route('**/api/v1/dashboards/moved', async (route) => {
     if (route.request().method() !== 'PUT') return route.continue();
     await route.fetch();
@@ -110,7 +110,7 @@ test('a move whose answer was lost is not offered again once the page shows it',
 test('a variable that a panel uses is not removed, and the page names the panel at once', async () => {
   const panels = [{ title: 'Memory', queries: [{ promql: `${MEMORY}{instance="$h"}` }] }];
   await send('PUT', 'dashboards/used', { panels, variables: [{ name: 'h', kind: 'text' }] });
-  await page.goto(`${cluster.url}/dashboards/used?edit=1`);
+  await visit(page, `${cluster.url}/dashboards/used?edit=1`);
   await press('Remove $h');
   await page.getByText('First change or remove what uses $h: Memory.').waitFor();
   await send('DELETE', 'dashboards/used');
@@ -118,7 +118,7 @@ test('a variable that a panel uses is not removed, and the page names the panel 
 
 test('a live chart of a week asks for whole steps, and still shows a host that has just begun', async () => {
   const asked = page.waitForRequest(/query_range/);
-  await page.goto(`${cluster.url}/explore?q=${MEMORY}{instance="web-1"}&name={{instance}}&window=604800`);
+  await visit(page, `${cluster.url}/explore?q=${MEMORY}{instance="web-1"}&name={{instance}}&window=604800`);
   const form = new URLSearchParams((await asked).postData() ?? '');
   const [start = 1, end = 1, step = 0] = ['start', 'end', 'step'].map((name) => Number(form.get(name)));
   assert.equal([step, start % step, end % step], [1_800, 0, 0]);
@@ -129,7 +129,7 @@ test('a live panel and the list of alerts stay current without requests', async 
   await send('PUT', 'dashboards/clock', {
     panels: [{ title: 'Clock', kind: 'number', query: 'vector(time() % 900)' }],
   });
-  await page.goto(`${cluster.url}/dashboards/clock`);
+  await visit(page, `${cluster.url}/dashboards/clock`);
   const panel = page.locator('.panel-place', { hasText: /\d/ });
   await panel.waitFor();
   await page.route(/\/api\/v1\/(query|query_range|alerts)$/, () => {});
@@ -145,7 +145,7 @@ test('a live panel and the list of alerts stay current without requests', async 
 test('panels are moved and edited, but an unseen change is not overwritten', async () => {
   const { panels } = await stored();
   await send('PUT', PATH, { hosts: ['web-1'], panels: [...panels, { title: 'One', kind: 'number', query: '1' }] });
-  await page.goto(`${cluster.url}/${PATH}?edit=1`);
+  await visit(page, `${cluster.url}/${PATH}?edit=1`);
   await press('Move up: One');
   await shows('.dashboard h2', 'One', 'Memory');
 
@@ -168,13 +168,13 @@ test('panels are moved and edited, but an unseen change is not overwritten', asy
 });
 
 test('an annotation appears as text on the charts of its hosts, and on no others', async () => {
-  await page.goto(`${cluster.url}/${PATH}`);
+  await visit(page, `${cluster.url}/${PATH}`);
   await shows('.dashboard .legend span', 'web-1');
   await send('POST', 'annotations', { text: 'of another host', hosts: ['web-2'], atMs: Date.now() - 200_000 });
   await send('POST', 'annotations', { text: MARKUP, hosts: ['w*-1'] });
   await shows('.annotation-mark', MARKUP);
 
-  await page.goto(`${cluster.url}/hosts/web-2`);
+  await visit(page, `${cluster.url}/hosts/web-2`);
   await page.locator('.annotation-mark > button').first().hover();
   await shows('.annotation-mark li p:first-child', 'of another host');
   await press('Delete the annotation');
@@ -194,7 +194,7 @@ test('a label may choose more hosts than an address can name', async () => {
   await until('the hosts are listed', isListed, 30_000);
   const written = 'sum(jobs{instance=~"$hosts"})';
   await send('PUT', PATH, { hosts: ['cloud.region=eu'], panels: [{ kind: 'number', query: written }] });
-  await page.goto(`${cluster.url}/${PATH}`);
+  await visit(page, `${cluster.url}/${PATH}`);
   await shows('.result-numbers b', '200');
   await shows('.dashboard h2', written);
 

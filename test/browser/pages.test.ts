@@ -12,7 +12,15 @@ import { createFleet } from '../../bench/support/fleet.ts';
 import { openForwarder } from '../../bench/support/forwarder.ts';
 import { createMonitorClients } from '../../src/actors/transports/grpc/grpc-client.ts';
 import { expectAccessible } from '../support/accessible.ts';
-import { launchBrowser, query, systemMenu, titleOf, watchProblems, withoutAlertStream } from '../support/browser.ts';
+import {
+  launchBrowser,
+  query,
+  systemMenu,
+  titleOf,
+  visit,
+  watchProblems,
+  withoutAlertStream,
+} from '../support/browser.ts';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { startSite } from '../support/probe-servers.ts';
 import { tempDirectory } from '../support/temp.ts';
@@ -300,10 +308,11 @@ test('a deleted host disappears from the list', async ({ page }) => {
 });
 
 test('a warning names the addresses of two machines with the same host id', async ({ page, report }) => {
-  report('db-1');
+  const twin = report('db-1');
   await page.locator('[data-host="db-1"]', { hasText: '2 agents, one id' }).waitFor({ timeout: 30_000 });
   await page.getByRole('link', { name: 'db-1', exact: true }).click();
   await page.getByText(/2 agents report as db-1, from 127\.0\.0\.1:\d+ and 127\.0\.0\.1:\d+/).waitFor();
+  twin.kill('SIGKILL');
 });
 
 test('a host that only reports by OTLP has a chart for each metric, which loads when it is visible', async ({
@@ -323,7 +332,7 @@ test('a host that only reports by OTLP has a chart for each metric, which loads 
   let requests = 0;
   page.on('request', (request) => (requests += Number(/metrics=(queue|jobs)_/.test(request.url()))));
   // The legends have the values at the end of the range.
-  await page.goto(`${url}/hosts/exporter-1?from=${(seconds - 300) * 1000}&to=${(seconds - 9) * 1000}`);
+  await visit(page, `${url}/hosts/exporter-1?from=${(seconds - 300) * 1000}&to=${(seconds - 9) * 1000}`);
   await page.getByText('1001', { exact: true }).waitFor();
   await chart(page, 'jobs_total').getByText('5/s').waitFor();
   assert.ok(requests < 50, `${requests} charts were loaded`);
@@ -431,7 +440,7 @@ test('an alert can be silenced before it fires, and the silence can be ended', a
   const headers = { 'Content-Type': 'application/json' };
   const rule = { metric: 'system.memory.usage', threshold: 1, for: '1h', message: '{host} uses memory' };
   await fetch(`${url}/api/v1/alerts/rules/memory`, { method: 'PUT', headers, body: JSON.stringify(rule) });
-  await page.goto(`${url}/alerts?q=web-2+uses+memory`);
+  await visit(page, `${url}/alerts?q=web-2+uses+memory`);
   const card = page.getByRole('article').filter({ hasText: 'web-2 uses memory' }).first();
   await card.getByText('web-2 uses memory').click();
   await page.getByText('It is sent when it has lasted for 1 h.').waitFor();
@@ -490,7 +499,7 @@ test('a change on the page keeps the fields of a receiver and a rule that the fo
   await put('receivers/ops', { url: 'http://127.0.0.1:1/a', proxy: 'none', match: { hosts: ['no body'] } });
   await put('rules/big', { metric: 'system.memory.usage', threshold: '1000 GiB', each: 'series', to: ['ops'] });
   const [{ receivers }, { rule }] = [await get('receivers'), await get('rules/big')];
-  await page.goto(`${url}/alerts?tab=receivers`);
+  await visit(page, `${url}/alerts?tab=receivers`);
   await page.getByRole('button', { name: 'ops', exact: true }).click();
   await page.getByLabel('Remind every').fill('4h');
   await page.getByRole('button', { name: 'Save receiver' }).click();
@@ -515,7 +524,7 @@ test('a failing rule shows its error, and a new silence says which alerts it mat
   };
   for (const [name, rule] of Object.entries(rules))
     await fetch(`${path}/${name}`, { method: 'PUT', headers, body: JSON.stringify(rule) });
-  await page.goto(`${url}/alerts`);
+  await visit(page, `${url}/alerts`);
   await page.getByRole('article').filter({ hasText: 'one is one' }).waitFor();
   await page.getByText(/^The rule broken fails: .*duplicate series/).waitFor();
   await page.getByRole('link', { name: /^Silences/ }).click();
@@ -529,7 +538,7 @@ test('a failing rule shows its error, and a new silence says which alerts it mat
 });
 
 test('the bell on the chart of a counter creates a rule for its rate', async ({ page, url }) => {
-  await page.goto(`${url}/hosts/db-1`);
+  await visit(page, `${url}/hosts/db-1`);
   await page.getByText('Memory and kernel').click();
   // Charts below the screen are not drawn yet.
   await page.locator('[data-metric="system.process.created"]').scrollIntoViewIfNeeded();
@@ -547,7 +556,7 @@ test('the bell on the chart of a counter creates a rule for its rate', async ({ 
   await page.getByLabel('Threshold').fill('500');
   await page.getByRole('button', { name: 'Save rule' }).click();
   await page.getByText('There is already a rule').waitFor();
-  await page.goto(`${url}/alerts?tab=receivers`);
+  await visit(page, `${url}/alerts?tab=receivers`);
 });
 
 test('a host that has been offline for hours still has charts', async ({ page, url, broker }) => {
@@ -558,7 +567,7 @@ test('a host that has been offline for hours still has charts', async ({ page, u
   await lane.send(fleet.report([0], [Date.now() - 7_260_000, Date.now() - 7_200_000]));
   lane.close();
   clients.close();
-  await page.goto(`${url}/hosts/host-0?window=21600`);
+  await visit(page, `${url}/hosts/host-0?window=21600`);
   await chart(page, 'Load').locator('.plot').waitFor();
 });
 
@@ -582,7 +591,7 @@ test('a range on a chart says what has changed, and its address opens the same a
   });
   lane.close();
   clients.close();
-  await page.goto(`${url}/hosts/stepped?from=${end - 100_000}&to=${end}`);
+  await visit(page, `${url}/hosts/stepped?from=${end - 100_000}&to=${end}`);
   const plot = chart(page, 'Load').locator('.plot');
   await plot.waitFor();
   const { x = 0, y = 0, width = 0 } = (await plot.boundingBox()) ?? {};
@@ -656,7 +665,7 @@ test('a check is added from an address, changed and deleted, and a job gets its 
   const { page, url, report } = context;
   const agent = report('checker', '--run-checks');
   const port = await startSite();
-  await page.goto(`${url}/checks`);
+  await visit(page, `${url}/checks`);
   await page.getByText('Nothing is checked yet').waitFor();
   await page.getByLabel('URL to check').fill(`ops:secret@127.0.0.1:${port}/echo`);
   await page.keyboard.press('Enter');
@@ -704,7 +713,7 @@ test('a check is added from an address, changed and deleted, and a job gets its 
 
 test('the page Targets shows what an agent scrapes and drops, and the other sources keep their address', async (context) => {
   const { page, url, report } = context;
-  await page.goto(`${url}/targets`);
+  await visit(page, `${url}/targets`);
   await page.getByText('No agent scrapes a target').waitFor();
   const [closed, file] = [(await freePortBase(1)) + 1, `${tempDirectory('scrape')}/prometheus.yml`];
   const job = {
@@ -732,7 +741,7 @@ test('the page Targets shows what an agent scrapes and drops, and the other sour
   await down.waitFor({ state: 'detached' });
   await page.getByRole('button', { name: 'Dropped' }).click();
   await page.locator('[data-health="dropped"]').getByText('old.test:1').waitFor();
-  await page.goto(`${url}/hosts?kind=target&q=job=shop`);
+  await visit(page, `${url}/hosts?kind=target&q=job=shop`);
   await page.locator(`[data-target="127.0.0.1:${closed}"]`).waitFor();
   assert.is(await page.locator('.entry-tabs [aria-current]').innerText(), 'Targets');
   agent.kill('SIGKILL');

@@ -13,7 +13,7 @@ import { parseSelector } from '../../src/core/data/model/names.ts';
 import { prometheus } from '../../src/core/data/proto/proto.ts';
 import type { HostService } from '../../src/core/data/model/host-service.ts';
 import { expectAccessible } from '../support/accessible.ts';
-import { launchBrowser, query, watchProblems } from '../support/browser.ts';
+import { launchBrowser, query, visit, watchProblems } from '../support/browser.ts';
 import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
 import { until } from '../support/until.ts';
 
@@ -188,7 +188,7 @@ test('a stopped exporter comes first with its reason, marks the tab, and can be 
 
 test('units, drives and scripts are lists with the broken ones first, and none of their states is a chart', async () => {
   await write('nas-1', TROUBLE);
-  await page.goto(`${cluster.url}/hosts/nas-1?window=900`);
+  await visit(page, `${cluster.url}/hosts/nas-1?window=900`);
   await tab('Units has a problem').press('Enter');
   assert.equal(await rowsOf('Units'), ['backup.service failed', 'apt.service no problem']);
   assert.is(await page.locator(':focus').innerText(), 'Units');
@@ -214,7 +214,7 @@ test('units, drives and scripts are lists with the broken ones first, and none o
 test('a flag is a band, and an info metric is a list, unless its values say otherwise', async () => {
   const flags = { up: 1, 'probe_success{site=a}': 1, 'probe_success{site=b}': 0, 'shop_build_info{version=2.1}': 1 };
   await write('shop-1', { ...flags, shop_queue_state: 3, shop_orders: 1 });
-  await page.goto(`${cluster.url}/hosts/shop-1/`);
+  await visit(page, `${cluster.url}/hosts/shop-1/`);
   async function textsOf(metric: string, part: string): Promise<string[]> {
     const parts = page.locator(`[data-metric="${metric}"] ${part}`);
     await parts.first().waitFor();
@@ -232,7 +232,7 @@ test('a flag is a band, and an info metric is a list, unless its values say othe
 
 test("the search on a broker's page keeps the focus while rows arrive", async () => {
   const { brokers } = (await cluster.json('/api/v1/cluster/status')) as Json<'ClusterStatus'>;
-  await page.goto(`${cluster.url}/hosts/vedette%2F${brokers[0]?.id}`);
+  await visit(page, `${cluster.url}/hosts/vedette%2F${brokers[0]?.id}`);
   const newest = () => page.locator('[data-newest]').getAttribute('data-newest');
   const first = await newest();
   await page.getByLabel('Search metrics').focus();
@@ -261,7 +261,7 @@ test('the link of an old message opens the tab of its alert', async () => {
 });
 
 test('each service has the charts whose series exist, and these are not shown again', async () => {
-  await page.goto(`${cluster.url}/hosts/db-1`);
+  await visit(page, `${cluster.url}/hosts/db-1`);
   await hasLegend('postgresql', 'Connections', 'active 7 limit 100');
   await hasLegend('postgresql', 'Transactions', 'commits 25/s');
   await hasLegend('postgresql', 'Blocks found in the cache', 'hits 90 %');
@@ -278,7 +278,7 @@ test('each service has the charts whose series exist, and these are not shown ag
 });
 
 test('an address opens its service, and the bell of a chart offers its query', async () => {
-  await page.goto(`${cluster.url}/hosts/db-1?tab=services&service=redis`);
+  await visit(page, `${cluster.url}/hosts/db-1?tab=services&service=redis`);
   await page.getByRole('button', { name: 'Alert me about Memory' }).click();
   assert.is(await page.getByLabel('PromQL').inputValue(), 'redis_memory_used_bytes{instance="db-1"}');
   await page.keyboard.press('Escape');

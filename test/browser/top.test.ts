@@ -13,7 +13,7 @@ import * as assert from 'uvu/assert';
 import type { Json } from '../../src/actors/base/api/table/json.ts';
 import { compressSnappy } from '../../src/actors/base/stores/snappy.ts';
 import { prometheus } from '../../src/core/data/proto/proto.ts';
-import { launchBrowser, query, titleOf, watchProblems } from '../support/browser.ts';
+import { launchBrowser, query, titleOf, visit, watchProblems } from '../support/browser.ts';
 import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
 import { until } from '../support/until.ts';
 
@@ -43,6 +43,9 @@ test.before(async (context) => {
   context.problems = watchProblems(context.page);
 });
 
+// The bars move all the time, and Chromium draws without a graphics card. So only the first test has motion.
+test.after.each(({ page }) => page.emulateMedia({ reducedMotion: 'reduce' }));
+
 test.after(async ({ browser, cluster }) => {
   await browser.close();
   await cluster.stop();
@@ -59,7 +62,7 @@ async function remoteWrite({ url }: ClusterProcess, timeseries: prometheus.ITime
 }
 
 async function openTop(page: Page, cluster: ClusterProcess): Promise<void> {
-  await page.goto(`${cluster.url}/top`);
+  await visit(page, `${cluster.url}/top`);
   await page.locator(`[data-host="${HOT}"]`).waitFor();
 }
 
@@ -88,12 +91,12 @@ test('a counter is ranked by its rate whatever the address says, and a gauge has
 }) => {
   const functions = () => page.getByLabel('Function').locator('option').allInnerTexts();
   for (const metric of ['in', 'system.network.io']) {
-    await page.goto(`${cluster.url}/top?metric=${metric}&fn=max`);
+    await visit(page, `${cluster.url}/top?metric=${metric}&fn=max`);
     await page.locator('.race li .figure').first().waitFor();
     assert.match(await page.locator('.race li .figure').first().innerText(), /B\/s$/);
     assert.equal(await functions(), ['Rate per second', 'Increase']);
   }
-  await page.goto(`${cluster.url}/top?fn=increase`);
+  await visit(page, `${cluster.url}/top?fn=increase`);
   await page.getByText('CPU is not a counter').waitFor();
   assert.is(await page.getByLabel('Function').inputValue(), 'avg');
   assert.not.ok((await functions()).includes('Increase'));
@@ -110,7 +113,7 @@ test('a host that is offline is marked on Top and on Compare, which ask only abo
   });
   try {
     for (const path of ['/top', `/compare?hosts=web-1,${HOT}`]) {
-      await page.goto(cluster.url + path);
+      await visit(page, cluster.url + path);
       await page.locator(`[data-host="${HOT}"] .pill`, { hasText: 'offline' }).waitFor();
     }
   } finally {
@@ -142,7 +145,7 @@ test('on a phone, Hosts loads only the rows on the screen, counts what the searc
   await page.getByLabel('Search hosts').fill('web-1,web-3');
   await page.getByRole('button', { name: /\b2 online/ }).waitFor();
 
-  await page.goto(`${cluster.url}/hosts/${HOT}`);
+  await visit(page, `${cluster.url}/hosts/${HOT}`);
   const chart = page.locator('.chart').first();
   await chart.locator('.plot').tap();
   await chart.locator('.cursor time').waitFor();
@@ -182,7 +185,7 @@ test('labels select the hosts of a ranking, and a label in braces is explained',
   await labels.fill('db');
   await labels.press('Enter');
   await page.getByRole('alert').filter({ hasText: 'Write name=value' }).waitFor();
-  await page.goto(`${cluster.url}/top?metric=system.memory.utilization{role=db}`);
+  await visit(page, `${cluster.url}/top?metric=system.memory.utilization{role=db}`);
   await page.getByText('select system.memory.utilization with the labels role=db').waitFor();
 });
 
@@ -197,7 +200,7 @@ test('for a misspelled metric, the nearest ones are offered', async ({ page, clu
 
 test('a click on a bar opens its host', async ({ page, cluster }) => {
   // Other hosts may leave the list at any time.
-  await page.goto(`${cluster.url}/top`);
+  await visit(page, `${cluster.url}/top`);
   await page.locator(`.race [data-host="${HOT}"] a`).click();
   await page.getByRole('heading', { name: HOT, exact: true }).waitFor();
   await page.goBack();
@@ -220,7 +223,7 @@ test('the busiest programs lead to their host, whose table follows the cursor in
   page,
   cluster,
 }) => {
-  await page.goto(`${cluster.url}/top`);
+  await visit(page, `${cluster.url}/top`);
   await page.getByRole('button', { name: 'Programs' }).click();
   await page.getByRole('button', { name: 'Total' }).click();
   // The real host is a fifth while another test runs PostgreSQL.
@@ -239,7 +242,7 @@ test('the busiest programs lead to their host, whose table follows the cursor in
   await page.getByRole('button', { name: '1 h' }).click();
   await time.filter({ hasText: 'Mean of' }).waitFor();
   await first.filter({ hasText: /php-fpm|convert/ }).waitFor();
-  await page.goto(`${cluster.url}/hosts/web-3?metric=process`);
+  await visit(page, `${cluster.url}/hosts/web-3?metric=process`);
   await page.getByText('Memory and kernel').waitFor();
   assert.is(await page.locator('.other-metrics [data-metric^="process."]').count(), 0);
 });
@@ -281,7 +284,7 @@ test('Hosts, the heat map and Top show a moment of the past, and nothing of the 
     const { rows } = (await cluster.json(counted)) as { rows: { samples: number }[] };
     return rows.filter(({ samples }) => samples === 40).length === 2;
   });
-  await page.goto(`${cluster.url}/hosts?at=${THEN}`);
+  await visit(page, `${cluster.url}/hosts?at=${THEN}`);
   await page.locator('[data-host="nas-1:9100"][data-state="reporting"]', { hasText: /25.*40 %.*2\.0 KiB/ }).waitFor();
   await page.locator('[data-host="nas-2:9100"]', { hasText: 'no values for 1 min' }).waitFor();
   assert.is(await page.locator('[data-host]').count(), 2, 'the other hosts did not exist yet');
@@ -290,7 +293,7 @@ test('Hosts, the heat map and Top show a moment of the past, and nothing of the 
 
   await page.getByRole('link', { name: 'Top at this moment' }).click();
   await until('both are ranked', async () => String(await bars(page)) === 'nas-2:9100,nas-1:9100');
-  await page.goto(`${cluster.url}/top?at=${THEN}&metric=disk`);
+  await visit(page, `${cluster.url}/top?at=${THEN}&metric=disk`);
   await page.locator('[data-host="nas-1:9100"]', { hasText: '40 %' }).waitFor();
   await page.getByRole('button', { name: 'Earlier' }).click();
   assert.is(await query(page, 'at'), String(THEN - 300_000));
@@ -302,14 +305,14 @@ test('Hosts, the heat map and Top show a moment of the past, and nothing of the 
 
 test('selected hosts, and those of a search, are compared with a line each', async ({ page, cluster }) => {
   const legend = page.locator('[data-metric="cpu"] .legend');
-  await page.goto(`${cluster.url}/hosts`);
+  await visit(page, `${cluster.url}/hosts`);
   await page.getByLabel('Search hosts').fill('web-1 web-3');
   for (const host of ['web-1', HOT]) await page.getByLabel(`Select ${host}`, { exact: true }).check();
   await page.getByRole('link', { name: 'Compare 2 hosts' }).click();
   await legend.filter({ hasText: /^web-1[\d.]+ %web-3[\d.]+ %$/ }).waitFor();
   assert.is(await query(page, 'hosts'), 'web-1,web-3');
 
-  await page.goto(`${cluster.url}/hosts?at=${THEN}&q=role%3Dnas`);
+  await visit(page, `${cluster.url}/hosts?at=${THEN}&q=role%3Dnas`);
   await page.getByRole('link', { name: 'Compare 2 hosts' }).click();
   await legend.filter({ hasText: /^nas-1:910025 %nas-2:9100–$/ }).waitFor();
 });
@@ -346,7 +349,7 @@ test('the heat map opens any metric in Explore, and there the fullest disk is a 
   cluster,
 }) => {
   const open = async (parameters: string) => {
-    await page.goto(`${cluster.url}/hosts?as=heat&${parameters}`);
+    await visit(page, `${cluster.url}/hosts?as=heat&${parameters}`);
     await page.getByText('5 s per column').waitFor();
     await page.getByRole('link', { name: /^Open in Explore/ }).click();
   };
@@ -363,10 +366,10 @@ test('the heat map and a search by labels say when a shard is missing', async ({
   await addTo(/\/api\/v1\/aggregate\?/, { complete: false, incompleteReason: reason });
   await addTo(/\/api\/v1\/series\?/, { warnings: [reason] });
   try {
-    await page.goto(`${cluster.url}/hosts?as=heat`);
+    await visit(page, `${cluster.url}/hosts?as=heat`);
     await page.getByText(`heat map may be old or incomplete: ${reason}`).waitFor();
     for (const path of ['/hosts', '/compare']) {
-      await page.goto(`${cluster.url}${path}?q=role%3Dnas`);
+      await visit(page, `${cluster.url}${path}?q=role%3Dnas`);
       await page.getByText(`hosts may be old or incomplete: ${reason}`).waitFor();
     }
   } finally {
@@ -375,7 +378,7 @@ test('the heat map and a search by labels say when a shard is missing', async ({
 });
 
 test('a query typed into Top opens in Explore, where the builder writes others', async ({ page, cluster }) => {
-  await page.goto(`${cluster.url}/top`);
+  await visit(page, `${cluster.url}/top`);
   await page.locator('.chooser > button').click();
   await page.keyboard.insertText('rate(system_network_io_bytes_total[5m])');
   await page.getByRole('option', { name: /in Explore$/ }).click();
@@ -440,7 +443,7 @@ test('the builder filters and groups by any label, and its alert sends a message
     await page.keyboard.type(`${value}\n`);
   }
 
-  await page.goto(`${cluster.url}/explore?q=answers&name={{route}}`);
+  await visit(page, `${cluster.url}/explore?q=answers&name={{route}}`);
   await filter(1, 'code', 'matches', '5..');
   await page.getByLabel('Group by', { exact: true }).pressSequentially('route\n');
   await draws('/', ODD);
@@ -476,7 +479,7 @@ test('the builder filters and groups by any label, and its alert sends a message
 
 test("Grafana's macros work in the chart, the editor, the download and a rule", async ({ page, cluster }) => {
   const promql = 'rate(system_uptime_seconds{instance="web-1"}[$__rate_interval]) + $__range_s';
-  await page.goto(`${cluster.url}/explore?window=900&q=${encodeURIComponent(`${promql} + rat(x[$__interval])`)}`);
+  await visit(page, `${cluster.url}/explore?window=900&q=${encodeURIComponent(`${promql} + rat(x[$__interval])`)}`);
   await page
     .getByRole('alert')
     .filter({ hasText: `1:${promql.length + 4}: parse error` })
@@ -504,7 +507,7 @@ test("Grafana's macros work in the chart, the editor, the download and a rule", 
 
 test('a chart of a host has the same values in Explore, which also says what changed', async ({ page, cluster }) => {
   const to = (Math.floor(Date.now() / 1000) - 20) * 1000;
-  await page.goto(`${cluster.url}/hosts/${HOT}?from=${to - 60_000}&to=${to}`);
+  await visit(page, `${cluster.url}/hosts/${HOT}?from=${to - 60_000}&to=${to}`);
   await page.getByRole('link', { name: 'Open in Explore: Memory' }).click();
   await until('its lines are drawn', async () => String(await legend(page, '.results')) === 'used,buffers,cached');
   const values = await page.locator('.results .legend b').allInnerTexts();
@@ -521,7 +524,7 @@ test('a chart of a host has the same values in Explore, which also says what cha
 
 test('the range of a chart opens in Logs, where a line stays text', async ({ page, cluster }) => {
   const to = (Math.floor(Date.now() / 1000) - 20) * 1000;
-  await page.goto(`${cluster.url}/hosts/${HOT}?from=${to - 60_000}&to=${to}`);
+  await visit(page, `${cluster.url}/hosts/${HOT}?from=${to - 60_000}&to=${to}`);
   await page.getByRole('button', { name: 'Logs' }).click();
   await page.getByText(`No answer from ${HOT}`).waitFor();
   assert.equal([await query(page, 'host'), await query(page, 'to')], [HOT, String(to)]);
@@ -547,7 +550,7 @@ test('Explore draws the largest of 5,000 series, and its CSV has all of them', a
   const timeseries = Array.from({ length: 4_998 }, (_, at) => series(`q${at}`, at));
   timeseries.push(series('=<b>x</b>', -9_000), series('unknown', Number.NaN));
   await remoteWrite(cluster, timeseries);
-  await page.goto(`${cluster.url}/explore?q=jobs`);
+  await visit(page, `${cluster.url}/explore?q=jobs`);
   await page.getByText('These are the 18 largest of 5,000 series; 4,982 are left out.').waitFor();
   assert.equal((await legend(page, '.results')).slice(0, 2), ['=<b>x</b>', 'q4981']);
   await page.getByRole('button', { name: 'Table' }).click();

@@ -17,6 +17,24 @@ export function launchBrowser(): Promise<Browser> {
   });
 }
 
+/**
+ * Opens a page of the dashboard as a link does, which costs half as much as `page.goto`. It loads the dashboard only if the tab does not show it.
+ * The view starts afresh, but it may first show the answers that earlier views got. Use `page.goto` where that matters, or the load itself.
+ */
+export async function visit(page: Page, url: string): Promise<void> {
+  const isOpened = await page.evaluate((to) => {
+    if (document.getElementById('app') === null || new URL(to).origin !== location.origin) return false;
+    // An address without a page removes the view.
+    history.pushState(null, '', '/nowhere');
+    dispatchEvent(new PopStateEvent('popstate'));
+    history.replaceState(null, '', to);
+    dispatchEvent(new PopStateEvent('popstate'));
+    scrollTo(0, 0);
+    return true;
+  }, url);
+  if (!isOpened) await page.goto(url);
+}
+
 /** Returns a query parameter of the page's URL, or null. The URL is read inside the page, because `page.url()` lags behind changes. */
 export const query = (page: Page, name: string): Promise<string | null> =>
   page.evaluate((key) => new URLSearchParams(location.search).get(key), name);
