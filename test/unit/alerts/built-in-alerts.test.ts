@@ -208,7 +208,7 @@ test('a disk that fills in bursts, or since a quarter of an hour, will be full s
   assert.match(await toldOfDisk(40, 43, 46, 49), 'disk-full-soon');
 });
 
-// service-files.test.ts plays the examples of the rules about services.
+// test/sim/alerts/service-files.test.ts plays the examples of the rules about services.
 test('every other built-in alert fires in a scenario that CI runs', async () => {
   const expectations = (await scenarioFiles()).flatMap(({ scenario }) => scenario.expect);
   const isInScenario = (rule: string) => expectations.some((one) => one.expect === 'alert-once' && one.rule === rule);

@@ -1,5 +1,4 @@
 // level: slow
-// runs: in spare time
 // watchdog: 180s
 // The files in services/. `SERVICE=redis npm test -- service-files` plays the examples of only one, and prints its messages.
 import { suite } from 'uvu';
