@@ -1,4 +1,5 @@
 // A whole broker with agents and checks on virtual time, and the messages that its receivers get.
+import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
 import { createMemoryProbe } from '../../scenarios/engine/world/memory-probes.ts';
@@ -10,9 +11,11 @@ import { openQueue } from '../../src/actors/base/stores/queue/queue.ts';
 import { crc32c } from '../../src/core/base/crc32c.ts';
 import type { AgentId, BrokerId, HostId } from '../../src/core/base/ids.ts';
 import { limits } from '../../src/core/base/limits.ts';
+import type { SeriesDefinition } from '../../src/core/data/model/frame.ts';
 import { parseSelector, sortedLabels } from '../../src/core/data/model/names.ts';
 import type { HostService } from '../../src/core/data/model/host-service.ts';
 import { createRandom } from '../../src/streams/random.ts';
+import { switchOffRulesWithoutData } from './rules-off.ts';
 import { allReady, answerOf, startAgent } from './scenes.ts';
 
 const BROKER = 'broker-1' as BrokerId;
@@ -44,6 +47,12 @@ function createInbox() {
   return { told, bodies, refusing, sendMessage };
 }
 
+function seriesOf(selector: string): SeriesDefinition {
+  const { name, labels } = parseSelector(selector);
+  const kind = /kills$|^site.requests$/.test(name) ? 'counter' : 'gauge';
+  return { metric: name, labels: sortedLabels(Object.fromEntries(labels)), unit: '', kind };
+}
+
 export async function started(receivers: Readonly<Record<string, object>> = { ops: {} }) {
   const { told, bodies, refusing, sendMessage } = createInbox();
   const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, heartbeatMs: 1_000, sendMessage });
@@ -67,6 +76,8 @@ export async function started(receivers: Readonly<Record<string, object>> = { op
   const down = new Set<string>();
   const statuses = new Map<string, number>();
   const portUnits: Record<string, string> = {};
+  const metrics = new Set<string>();
+  let hasBegun = false;
   let agents = 0;
   return {
     cluster,
@@ -83,15 +94,11 @@ export async function started(receivers: Readonly<Record<string, object>> = { op
     portUnits,
     /** @param values by selector. Tests change them. */
     host(name: string, values: Record<string, number> = { idle: 1 }, services: HostService[] = [], labels = {}) {
-      const series = Object.keys(values).map((selector) => {
-        const parsed = parseSelector(selector);
-        return {
-          metric: parsed.name,
-          labels: sortedLabels(Object.fromEntries(parsed.labels)),
-          unit: '',
-          kind: /kills$|^site.requests$/.test(parsed.name) ? ('counter' as const) : ('gauge' as const),
-        };
-      });
+      const series = Object.keys(values).map(seriesOf);
+      for (const { metric } of series) {
+        assert.ok(!hasBegun || metrics.has(metric), `the first news() has switched off the rules about ${metric}`);
+        metrics.add(metric);
+      }
       return startAgent(cluster, name, agents++, 3_000, {
         labels: { zone: 'z1', ...labels },
         collector: {
@@ -125,8 +132,10 @@ export async function started(receivers: Readonly<Record<string, object>> = { op
     /** Makes an alert with these labels fire, as a rule of Prometheus would. */
     fire: (name: string, labels: Record<string, string> = {}, isFiring = true) =>
       put(`alerts/rules/${name}`, { promql: `vector(1) > ${isFiring ? 0 : 1}`, prometheus: { name, labels } }),
-    /** Lets so many seconds pass. Returns the messages since the last call. */
+    /** Lets so many seconds pass. Returns the messages since the last call. The first call switches off the rules without data. */
     async news(seconds: number) {
+      if (!hasBegun) await switchOffRulesWithoutData(cluster, [...metrics]);
+      hasBegun = true;
       await cluster.advance(1_000 * seconds);
       return told.splice(0).sort();
     },

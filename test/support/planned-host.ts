@@ -25,6 +25,7 @@ const SERIES = [
   { metric: 'site.problem', labels: FAILING, unit: '', kind: 'gauge' as const },
   { metric: 'site.problem.calm', labels: FAILING, unit: 's', kind: 'gauge' as const },
 ];
+export const PLANNED_METRICS = SERIES.map(({ metric }) => metric);
 
 const lockLineOf = (path: string): string =>
   `1: POSIX ADVISORY WRITE 9${lockNameOf(path).replace(/^:/, ' 00:01:')}0 EOF\n`;

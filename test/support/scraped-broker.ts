@@ -7,6 +7,8 @@ import type { SendMessage } from '../../src/actors/alerts/send/send-message.ts';
 import { openQueue } from '../../src/actors/base/stores/queue/queue.ts';
 import { compressSnappy } from '../../src/actors/base/stores/snappy.ts';
 import { parseRuleFile } from '../../src/cli/manage/alerts/rule-file.ts';
+import { builtInRules } from '../../src/core/alerts/rules/built-in.ts';
+import type { Rule } from '../../src/core/alerts/rules/rule.ts';
 import { cached } from '../../src/core/base/cached.ts';
 import { crc32c } from '../../src/core/base/crc32c.ts';
 import type { AgentId, BrokerId, HostId } from '../../src/core/base/ids.ts';
@@ -15,6 +17,7 @@ import { parseSelector } from '../../src/core/data/model/names.ts';
 import { prometheus } from '../../src/core/data/proto/proto.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { repeat } from '../../src/streams/time/repeat.ts';
+import { switchOff } from './rules-off.ts';
 import { allReady, answerOf, startAgent } from './scenes.ts';
 
 /** Stands for a stale marker, whose bits JavaScript may not keep. */
@@ -100,9 +103,11 @@ export async function scrapedBroker(service?: SendMessage, options: Partial<Worl
       const file = { groups: [{ name: 'g', interval: '15s', rules: [{ alert, ...rule }] }] };
       return put(alert, { ...parseRuleFile(JSON.stringify(file), 'a.yml').imported[0]?.body });
     },
-    /** Switches off the built-in rules but these, so that hours pass quickly. */
-    async keepOnly(...names: string[]) {
-      for (const { name } of alerts().rules()) if (!names.includes(name)) await put(name, { off: true });
+    /** Switches off the built-in rules but these, so that hours pass quickly. Those of other services stay: they are idle without series. */
+    keepOnly(...names: string[]) {
+      const services = names.map((name) => builtInRules.get(name)?.upMetric);
+      const mayRun = ({ upMetric }: Rule) => upMetric === '' || services.includes(upMetric);
+      return switchOff(cluster, (rule) => mayRun(rule) && !names.includes(rule.name));
     },
     /** Samples are lost while the broker is down. */
     add(

@@ -16,11 +16,14 @@ import { limits } from '../../../src/core/base/limits.ts';
 import { parseScripts } from '../../../src/core/host/scripts/script-file.ts';
 import { createRandom } from '../../../src/streams/random.ts';
 import { ataDisk, fakeDisks, withPending, withReplaced } from '../../support/fake-disks.ts';
+import { switchOffRulesWithoutData } from '../../support/rules-off.ts';
 import { allReady, answerOf, startAgent } from '../../support/scenes.ts';
 
 const test = suite('scripts and disks');
 const MINUTE = 60_000;
 const warn = () => {};
+/** Of the pages, and of the scraper itself. */
+const METRICS = ['script_', 'smartctl_', 'lvm_', 'disks_', 'node_', 'vedette_scrape_', 'vedette.agent.'];
 
 async function scene() {
   const told: string[] = [];
@@ -34,6 +37,7 @@ async function scene() {
   const id = present(cluster.ids[0], () => 'there is a broker');
   cluster.start(id);
   await cluster.until('the broker is ready', allReady(cluster));
+  await switchOffRulesWithoutData(cluster, METRICS);
   await answerOf(cluster, 'a receiver', cluster.broker(id).alerts.putReceiver('ops', { url: 'https://example.com/' }));
   let agent: { stop(): void } | undefined;
   let life = 0;

@@ -8,6 +8,7 @@ import type { SendMessage } from '../../../src/actors/alerts/send/send-message.t
 import type { Json } from '../../../src/actors/base/api/table/json.ts';
 import type { BrokerId } from '../../../src/core/base/ids.ts';
 import { parseSelector, sortedLabels } from '../../../src/core/data/model/names.ts';
+import { switchOffRulesWithoutData } from '../../support/rules-off.ts';
 import { allReady, answerOf, startAgent } from '../../support/scenes.ts';
 
 const unitOf = (name: string) => `systemd.unit.active_state=failed,systemd.unit.name=${name}.service`;
@@ -24,6 +25,7 @@ async function watched(values: Record<string, number>, brokers = 1) {
   for (const id of cluster.ids) start(id);
   await cluster.until('the brokers are ready', allReady(cluster));
   await cluster.advance(3_000);
+  await switchOffRulesWithoutData(cluster, ['systemd.', 'log.', 'site.']);
   const running = () => cluster.ids.filter((id) => cluster.isRunning(id));
   const leads = (id: BrokerId) => cluster.broker(id).groups.find((one) => one.id === 'control')?.status.leader === id;
 

@@ -12,6 +12,7 @@ import { vedette } from '../../../src/core/data/proto/proto.ts';
 import { ageText, DAY_MS } from '../../../src/core/base/text/units.ts';
 import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
 import type { WorldOptions } from '../../../scenarios/engine/world/world.ts';
+import { switchOffRulesWithoutData } from '../../support/rules-off.ts';
 import { allReady, answerOf, startAgent, startSubscriber } from '../../support/scenes.ts';
 
 const test = suite('alerts');
@@ -32,6 +33,7 @@ async function withReceiver(seed: number, options: Partial<WorldOptions> = {}) {
   const [first = cluster.ids[0]] = cluster.ids;
   const put = cluster.broker(first as never).alerts.putReceiver('ops', { url: 'https://example.com/secret' });
   await answerOf(cluster, 'the receiver is stored', put);
+  if (!options.ownRows) await switchOffRulesWithoutData(cluster);
   const leader = () => {
     const id = cluster.ids.find(
       (each) => cluster.isRunning(each) && cluster.broker(each).view.status().leader === each,

@@ -12,6 +12,7 @@ import { parseSelector } from '../../../src/core/data/model/names.ts';
 import { FEATURES, REQUIRED_FEATURES } from '../../../src/core/features/control/features.ts';
 import { writeBody } from '../../support/exporters.ts';
 import { withNewRules } from '../../support/new-rules.ts';
+import { switchOffRulesWithoutData } from '../../support/rules-off.ts';
 import { allReady, answerOf, startAgent } from '../../support/scenes.ts';
 
 /** @param page the values of series, by their selectors. Tests change them. */
@@ -29,6 +30,10 @@ async function watched(page: Record<string, number>, readsFormats = [...FEATURES
   cluster.start(id, { readsFormats });
   await cluster.until('the broker is ready', allReady(cluster));
   await cluster.advance(3_000);
+  await switchOffRulesWithoutData(
+    cluster,
+    Object.keys(page).map((selector) => parseSelector(selector).name),
+  );
   await ask(alerts().putReceiver('ops', { url: 'https://ops/' }));
 
   function scrape() {

@@ -17,6 +17,7 @@ import { createFailureCounter } from '../../../src/core/host/log-failures/failur
 import { vedette } from '../../../src/core/data/proto/proto.ts';
 import { createRandom } from '../../../src/streams/random.ts';
 import { own } from '../../support/changing-host.ts';
+import { switchOffRulesWithoutData } from '../../support/rules-off.ts';
 import { allReady, answerOf, startAgent } from '../../support/scenes.ts';
 
 const test = suite('log lines');
@@ -33,6 +34,7 @@ async function started(options: Partial<WorldOptions> = {}): Promise<World> {
   const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, startMs: 1_700_000_000_000, ...options });
   for (const id of cluster.ids) cluster.start(id);
   await cluster.until('all brokers are ready', allReady(cluster));
+  await switchOffRulesWithoutData(cluster, ['log.failing', ...SERIES.map(({ metric }) => metric)]);
   return cluster;
 }
 

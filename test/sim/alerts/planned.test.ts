@@ -8,7 +8,8 @@ import type { SendMessage } from '../../../src/actors/alerts/send/send-message.t
 import type { Json } from '../../../src/actors/base/api/table/json.ts';
 import type { BrokerId } from '../../../src/core/base/ids.ts';
 import { writeBody } from '../../support/exporters.ts';
-import { createPlannedHost } from '../../support/planned-host.ts';
+import { createPlannedHost, PLANNED_METRICS } from '../../support/planned-host.ts';
+import { switchOffRulesWithoutData } from '../../support/rules-off.ts';
 import { allReady, answerOf } from '../../support/scenes.ts';
 
 const test = suite('planned changes');
@@ -39,6 +40,7 @@ async function started({ brokers = 1, isSingle = false } = {}) {
   const cluster = createWorld({ ...options, sendMessage });
   for (const id of cluster.ids) cluster.start(id);
   await cluster.until('the brokers are ready', allReady(cluster));
+  await switchOffRulesWithoutData(cluster, PLANNED_METRICS);
   const running = () => cluster.ids.find((id) => cluster.isRunning(id)) as BrokerId;
 
   async function call<Answer>(path: string, body?: object): Promise<Answer> {

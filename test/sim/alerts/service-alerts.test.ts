@@ -13,6 +13,7 @@ import { parseSelector } from '../../../src/core/data/model/names.ts';
 import { STALE, writeBody } from '../../support/exporters.ts';
 import { WHOLE_COPIES } from '../../compatibility/whole-copies.ts';
 import { withNewRules } from '../../support/new-rules.ts';
+import { switchOffRulesWithoutData } from '../../support/rules-off.ts';
 import { allReady, answerOf } from '../../support/scenes.ts';
 
 const test = suite('alerts about services');
@@ -35,6 +36,7 @@ async function watched(pages: Record<string, Page>, { receivers = ['ops'], reads
   cluster.start(id, { readsFormats });
   await cluster.until('the broker is ready', allReady(cluster));
   await cluster.advance(3_000);
+  await switchOffRulesWithoutData(cluster);
   const ask = <T>(answer: Promise<T>) => answerOf(cluster, 'the broker answers', answer);
   const alerts = () => cluster.broker(id).alerts;
   for (const name of receivers) await ask(alerts().putReceiver(name, { url: `https://example.com/${name}` }));

@@ -13,6 +13,7 @@ import type { BrokerId } from '../../../src/core/base/ids.ts';
 import { prometheus, vedette } from '../../../src/core/data/proto/proto.ts';
 import { ServiceDown } from '../../../src/core/host/services/scrape-error.ts';
 import { withNewRules } from '../../support/new-rules.ts';
+import { switchOffRulesWithoutData } from '../../support/rules-off.ts';
 import { allReady, answerOf, startAgent } from '../../support/scenes.ts';
 import { CALL } from '../../support/calls.ts';
 
@@ -64,6 +65,7 @@ async function watched(receivers: Readonly<Record<string, object>> = { ops: {} }
   const alerts = () => cluster.broker(id).alerts;
   const ask = <T>(answer: Promise<T>) => answerOf(cluster, 'the broker answers', answer);
   await cluster.advance(3_000);
+  await switchOffRulesWithoutData(cluster, ['system.memory.utilization']);
   for (const [name, fields] of Object.entries(receivers))
     await ask(alerts().putReceiver(name, { url: `https://example.com/${name}`, ...fields }));
   const targets = new Set<Target>();

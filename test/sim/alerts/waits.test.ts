@@ -20,6 +20,7 @@ import { limits } from '../../../src/core/base/limits.ts';
 import type { HostService } from '../../../src/core/data/model/host-service.ts';
 import { SOCKETS, USER_NAME } from '../../../src/core/host/waits/series.ts';
 import { createRandom } from '../../../src/streams/random.ts';
+import { switchOffRulesWithoutData } from '../../support/rules-off.ts';
 import { allReady, answerOf, startAgent } from '../../support/scenes.ts';
 
 const test = suite('waits');
@@ -57,6 +58,7 @@ async function started(usual: (second: number) => Sockets = () => ({})) {
   cluster.start(BROKER);
   await cluster.until('the broker is ready', allReady(cluster));
   await cluster.advance(3_000);
+  await switchOffRulesWithoutData(cluster, ['process.stuck']);
 
   async function call<Answer>(path: string, body?: object): Promise<Answer> {
     const asked = cluster.fetchJson(`http-${BROKER}:1`, `/api/v1/${path}`, body && { method: 'PUT', body });

@@ -23,6 +23,7 @@ import { DAY_MS } from '../../../src/core/base/text/units.ts';
 import { createClockView } from '../../../src/streams/time/clock-view.ts';
 import { createRandom } from '../../../src/streams/random.ts';
 import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
+import { switchOffRulesWithoutData } from '../../support/rules-off.ts';
 import { allReady, answerOf, startAgent } from '../../support/scenes.ts';
 
 const test = suite('checks');
@@ -48,6 +49,7 @@ async function started(brokers = 1, options: Parameters<World['start']>[1] = {},
   });
   for (const id of cluster.ids) cluster.start(id, options);
   await cluster.until('the brokers are ready', allReady(cluster));
+  await switchOffRulesWithoutData(cluster);
   const leader = () => cluster.ids.find((id) => cluster.isRunning(id) && leaderSeenBy(id) === id) as BrokerId;
   const leaderSeenBy = (id: BrokerId) => cluster.broker(id).groups.find((one) => one.id === 'control')?.status.leader;
 

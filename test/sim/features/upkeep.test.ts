@@ -7,6 +7,7 @@ import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
 import { reportPresence } from '../../../src/actors/dashboard/presence.ts';
 import { lossKind, messageHoldKind } from '../../../src/core/features/upkeep/recovery.ts';
 import { promqlAnswer } from '../../support/exporters.ts';
+import { switchOffRulesWithoutData } from '../../support/rules-off.ts';
 import { answerOf } from '../../support/scenes.ts';
 
 const test = suite('upkeep');
@@ -30,6 +31,7 @@ async function watched(brokers = 1) {
   const [first] = world.ids as [(typeof world.ids)[number]];
   const ask = <T>(answer: Promise<T>) => answerOf(world, 'the broker answers', answer);
   await world.advance(MINUTE);
+  await switchOffRulesWithoutData(world);
   await ask(world.broker(first).alerts.putReceiver('ops', { url: 'https://example.com/hook' }));
   return {
     world,

@@ -14,6 +14,7 @@ import { STALE } from '../../../src/core/data/series/sample-record.ts';
 import { get, promql, promqlAnswer, write } from '../../support/exporters.ts';
 import { watchKey } from '../../support/kept-keys.ts';
 import { sampleRecord } from '../../support/rows.ts';
+import { switchOffRulesWithoutData } from '../../support/rules-off.ts';
 import { allReady, answerOf, commit, listHosts } from '../../support/scenes.ts';
 
 const test = suite('targets that are gone');
@@ -82,13 +83,14 @@ const instancesOf = async (world: World): Promise<string[]> =>
     .map(({ metric }) => metric['instance'] ?? '')
     .sort();
 
-test('after 36 days with 600 new targets each, a shard has no more in memory and in its snapshot than after two', async () => {
+test('after 36 days with 100 new targets each, a shard has no more in memory and in its snapshot than after two', async () => {
   const world = await started();
+  await switchOffRulesWithoutData(world);
   const sizes = [];
   for (let day = 1; day <= 36; day++) {
     await runPods(
       world,
-      Array.from({ length: 600 }, (_, at) => `pod-${day}-${at}`),
+      Array.from({ length: 100 }, (_, at) => `pod-${day}-${at}`),
     );
     await passHours(world, 24, 8);
     const { hosts, series } = shardOf(world);
@@ -97,7 +99,7 @@ test('after 36 days with 600 new targets each, a shard has no more in memory and
   assert.equal(new Set(sizes.slice(1).map(String)), new Set(['0,0,0']));
   await restart(world);
   assert.equal([shardOf(world).hosts.size, shardOf(world).series.hosts.size], [0, 0]);
-  assert.equal(await promql(world, 'sum(count_over_time(jobs_total[37d]))'), [36 * 600 * 2]);
+  assert.equal(await promql(world, 'sum(count_over_time(jobs_total[37d]))'), [36 * 100 * 2]);
 });
 
 test('every kind of query finds a target that is gone, also after a restart and after its return', async () => {

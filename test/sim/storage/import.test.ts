@@ -10,6 +10,7 @@ import type { BrokerId } from '../../../src/core/base/ids.ts';
 import { prometheus, vedette } from '../../../src/core/data/proto/proto.ts';
 import { DAY_MS, HOUR_MS } from '../../../src/core/base/text/units.ts';
 import { door, firing, promql, write } from '../../support/exporters.ts';
+import { switchOffRulesWithoutData } from '../../support/rules-off.ts';
 import { allReady, answerOf, listHosts } from '../../support/scenes.ts';
 import { CALL } from '../../support/calls.ts';
 import { storedParts } from '../../support/stored-parts.ts';
@@ -29,6 +30,7 @@ async function started(options: Partial<WorldOptions> = {}): Promise<World> {
   for (const id of world.ids) world.start(id);
   await world.until('all are ready', allReady(world));
   await world.advance(5_000);
+  if (!options.ownRows) await switchOffRulesWithoutData(world);
   return world;
 }
 
