@@ -12,11 +12,11 @@ export const mayMakeHost = process.getuid?.() === 0 && spawnSync('unshare', [...
 
 /**
  * The program is mounted, because other users may not be able to enter the checkout. `sudo` may not be installed. The host ends with its
- * standard input, so also if the test is killed.
+ * standard input, so also if the test is killed. The control groups are hidden, or an agent would list the containers of other tests.
  */
 const setUp = (servers: string) => `set -e
 ip link set lo up
-for d in /run /dev/shm /var/log; do mount -t tmpfs -o mode=755 tmpfs $d; done
+for d in /run /dev/shm /var/log /sys/fs/cgroup; do mount -t tmpfs -o mode=755 tmpfs $d; done
 chmod 1777 /dev/shm
 mkdir /run/bin /run/vedette; touch /run/bin/node
 mount --bind "$0" /run/bin/node; mount --bind . /run/vedette; cd /
