@@ -1,13 +1,13 @@
 // Turns the tree of the PromQL parser into an expression.
 import type { parser } from '@prometheus-io/lezer-promql';
-import { invalidArgument } from '../../base/errors.ts';
-import type { Millis } from '../../base/ids.ts';
-import { limits } from '../../base/limits.ts';
-import { mapped, type Work } from '../../base/work.ts';
-import { promqlNumber, unquote } from './literals.ts';
-import type { Binary, Expr, Matcher, Matching, SourceRange, Selector, Shift, Subquery } from './syntax.ts';
-import { COMPARISONS, SET_OPERATORS } from './syntax.ts';
-import { promqlError, tooDeep, unsupported } from './syntax-errors.ts';
+import { invalidArgument } from '../../../base/errors.ts';
+import type { Millis } from '../../../base/ids.ts';
+import { limits } from '../../../base/limits.ts';
+import { mapped, type Work } from '../../../base/work.ts';
+import { promqlNumber, unquote } from '../literals.ts';
+import type { Binary, Expr, Matcher, Matching, SourceRange, Selector, Shift, Subquery } from '../syntax.ts';
+import { COMPARISONS, SET_OPERATORS } from '../syntax.ts';
+import { promqlError, tooDeep, unsupported } from '../syntax-errors.ts';
 
 type Node = ReturnType<typeof parser.parse>['topNode'];
 
