@@ -8,7 +8,9 @@ import { finish, type Work } from '../../base/work.ts';
 import { checkTypes } from './check.ts';
 import { isFunction, UNSUPPORTED_FUNCTIONS } from './functions.ts';
 import type { Expr } from './syntax.ts';
-import { createReader, onlyChild, type QueryTimes } from './tree/read-tree.ts';
+import type { QueryTimes } from './tree/durations.ts';
+import { onlyChild } from './tree/nodes.ts';
+import { createReader } from './tree/read-tree.ts';
 import { promqlError, tooDeep, unsupported } from './syntax-errors.ts';
 
 const { lengthMax } = limits.promql;

@@ -3,7 +3,7 @@ import { BoundedMap } from '../../base/bounded-map.ts';
 import { limits } from '../../base/limits.ts';
 import type { Work } from '../../base/work.ts';
 import { parseQuery } from './parse.ts';
-import type { QueryTimes } from './tree/read-tree.ts';
+import type { QueryTimes } from './tree/durations.ts';
 import type { Expr } from './syntax.ts';
 
 /** Returns a function like `parseQuery`. Its results are shared, so nobody may change them. */
