@@ -34,7 +34,11 @@ const UNWEIGHTED = /^(quantile_|mad_|std|deriv|predict_|double_)/;
 /** An estimate has at least this many values in a window, and in all, if there are that many minutes. */
 const WINDOW_VALUES = 10;
 const SERIES_VALUES = 2_000;
-/** Rollups are not worth a second read if more of the minutes have an edge. */
+/**
+ * A rollup summarizes one minute, so a minute in which a window begins or ends must still be read sample by sample. If more than this
+ * share of the needed minutes is cut in that way, reading the rollups as well does not pay, and only expired minutes come from them.
+ * For example, `max_over_time(x[1h])` at steps of an hour cuts one minute in 60, and at steps of two minutes every second one.
+ */
 const CUT_SHARE_MAX = 1 / 4;
 /** The end of an agent's series is guessed from its last intervals, which may be before the window. */
 export const GUESS_LEAD_MS = MINUTE_MS;
