@@ -51,8 +51,10 @@ const SIMULATION_FLAGS = [
   '--initial-old-space-size=512',
   // No core is free for helper threads.
   '--single-threaded',
-  // Node.js 20 optimizes lukewarm code too soon. Later versions have a cheaper compiler for it, and refuse this flag.
-  ...(process.version.startsWith('v20.') && !SIMULATION_NODE ? ['--interrupt-budget=500000'] : []),
+  // V8 optimizes lukewarm code too soon. The flag against that has a new name after Node.js 20.
+  process.version.startsWith('v20.') && !SIMULATION_NODE
+    ? '--interrupt-budget=500000'
+    : '--invocation-count-for-turbofan=30000',
 ];
 
 type PlannedFile = TestFile & Job;
