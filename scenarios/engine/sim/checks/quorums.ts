@@ -10,8 +10,17 @@ export function isQuorum({ voters, outgoing }: Configuration, has: (voter: Broke
   return isMajority(voters, has) && (outgoing.length === 0 || isMajority(outgoing, has));
 }
 
-const reachedByMajority = (voters: readonly BrokerId[], valueOf: (voter: BrokerId) => number): number =>
-  voters.map(valueOf).sort((a, b) => b - a)[Math.floor(voters.length / 2)] ?? 0;
+/** This runs after every turn of a member, and `sort` takes several times as long for so few values. */
+function reachedByMajority(voters: readonly BrokerId[], valueOf: (voter: BrokerId) => number): number {
+  const descending: number[] = [];
+  for (const voter of voters) {
+    const value = valueOf(voter);
+    let at = descending.length;
+    for (; at > 0 && (descending[at - 1] as number) < value; at--) descending[at] = descending[at - 1] as number;
+    descending[at] = value;
+  }
+  return descending[Math.floor(voters.length / 2)] ?? 0;
+}
 
 /** The highest value that a quorum has reached. */
 export function reachedByQuorum({ voters, outgoing }: Configuration, valueOf: (voter: BrokerId) => number): number {

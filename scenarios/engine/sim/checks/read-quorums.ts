@@ -90,8 +90,8 @@ export function createReadQuorums({ names, who }: CheckedGroup, moment: () => nu
           state.confirmedAt >= call,
           () => `${who(member)} answers a read, but no quorum has answered its leader's heartbeats since it was asked`,
         );
-      state.told.length = 0;
-      state.answered.length = 0;
+      if (state.told.length > 0) state.told = [];
+      if (state.answered.length > 0) state.answered = [];
     },
   };
 }

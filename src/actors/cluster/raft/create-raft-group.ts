@@ -9,6 +9,7 @@
 // effects of a step are collected and carried out at its end: first one write to the log, so that all entries can be read; then
 // the messages; then the committed entries are applied.
 import { BehaviorSubject } from 'rxjs';
+import { cached } from '../../../core/base/cached.ts';
 import { unavailable, type VedetteError } from '../../../core/base/errors.ts';
 import type { BrokerId, GroupId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
@@ -53,8 +54,13 @@ const REPLIES: ReadonlySet<RaftMessage['type']> = new Set([
   'vouchReply',
 ]);
 
-const notLeading = (group: GroupId, leader: BrokerId | null): VedetteError =>
-  unavailable(leader === null ? `${group} has no leader at the moment` : `${leader} leads ${group}`);
+/** During an election, every read is refused. Creating an error takes longer than the read, so they share one. */
+function createNotLeading(group: GroupId, leaderOf: () => BrokerId | null): () => VedetteError {
+  const errors = new Map<BrokerId | null, VedetteError>();
+  const create = (leader: BrokerId | null) =>
+    unavailable(leader === null ? `${group} has no leader at the moment` : `${leader} leads ${group}`);
+  return () => cached(errors, leaderOf(), create);
+}
 
 /**
  * Starts this member from its newest snapshot and its log. Entries after the snapshot are applied again once they are known to be
@@ -130,7 +136,7 @@ export function createRaftGroup(ports: RaftGroupPorts): RaftGroup {
     snapshots: () => snapshots,
     context: () => context(),
     otherLeader,
-    notLeading: () => notLeading(group, otherLeader()),
+    notLeading: createNotLeading(group, otherLeader),
     synced: (end) => send({ type: 'log.synced', ...end, at: clock.monotonic() }),
     wrote: measured.wrote,
     isStopped: () => stopped,
