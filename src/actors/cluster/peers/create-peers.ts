@@ -137,10 +137,8 @@ export function createPeers(ports: PeersPorts): Peers {
 
   const peers: Peers = {
     get views() {
-      return [...links.values()].map((link) => ({
-        refuses: refusals.refuses(link.id, clock.monotonic()),
-        ...link.view(),
-      }));
+      const at = clock.monotonic();
+      return [...links.values()].map((link) => link.view(refusals.refuses(link.id, at)));
     },
     send,
     sendRaft(to, envelope) {

@@ -56,12 +56,18 @@ export interface PeerLink {
   connected(): PeerData | null;
   /** Called periodically, to notice silence. */
   tick(): void;
-  view(): Omit<PeerView, 'refuses'>;
+  /** Returns the same object until something changes, because the views are read for many messages. */
+  view(refuses?: boolean): PeerView;
   end(): void;
 }
 
 const { suspectAfterMs, downAfterMs, steadyAfterMs, helloTimeoutMs } = limits.peers;
 const REDIAL = { baseMs: limits.peers.redialBaseMs, maxMs: limits.peers.redialMaxMs };
+
+function viewOf({ id, grpcAddress }: PeerLinkPorts, peer: PeerData, state: string, refuses: boolean): PeerView {
+  const { httpAddress, incarnation, zone, cluster, features } = peer;
+  return { id, grpcAddress, httpAddress, incarnation, zone, cluster, state, refuses, ...(features && { features }) };
+}
 
 export function createPeerLink(ports: PeerLinkPorts): PeerLink {
   const { self, id, grpcAddress, clock, random, transport, warn, changed } = ports;
@@ -69,6 +75,7 @@ export function createPeerLink(ports: PeerLinkPorts): PeerLink {
   let knockStream: PeerStream | null = null;
   let retry: Timer | null = null;
   let peerData: PeerData = { incarnation: '', runId: '', httpAddress: '', zone: '', cluster: null };
+  let view: PeerView | null = null;
   let heardAt: Millis = 0;
   /** The reason why the last attempt failed. */
   let failure = '';
@@ -183,6 +190,7 @@ export function createPeerLink(ports: PeerLinkPorts): PeerLink {
   function noteHello(hello: PeerHello): void {
     wasOutdated = false;
     peerData = hello;
+    view = null;
     ports.welcomed(hello);
   }
 
@@ -251,16 +259,11 @@ export function createPeerLink(ports: PeerLinkPorts): PeerLink {
     connected: () => (isOpen() && clock.monotonic() - heardAt < suspectAfterMs ? peerData : null),
     tick: () =>
       sendEvent({ type: 'tick', silentMs: isOpen() ? clock.monotonic() - heardAt : Number.POSITIVE_INFINITY }),
-    view: () => ({
-      id,
-      grpcAddress,
-      httpAddress: peerData.httpAddress,
-      incarnation: peerData.incarnation,
-      zone: peerData.zone,
-      cluster: peerData.cluster,
-      ...(peerData.features && { features: peerData.features }),
-      state: machine === null ? 'connecting' : String(machine.snapshot.value),
-    }),
+    view(refuses = false) {
+      const state = machine === null ? 'connecting' : String(machine.snapshot.value);
+      if (view?.state !== state || view.refuses !== refuses) view = viewOf(ports, peerData, state, refuses);
+      return view;
+    },
     end() {
       machine?.stop();
       retry?.cancel();

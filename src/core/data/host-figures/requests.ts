@@ -24,11 +24,14 @@ const COPIED: readonly string[] = [
 ];
 const OTHER_SOURCES: readonly (Source | '')[] = ['', 'node_exporter', 'windows_exporter'];
 
+const DOUBLED: ReadonlySet<string> = new Set([...SHARES, ...COPIED, 'system.filesystem.utilization']);
+const mayHaveDoubles = (selector: string): boolean => DOUBLED.has(parseSelector(selector).name);
+
 /** A request that names a label of the Collector gets what the Collector has sent. */
 export function withoutDoubles<Request extends Pick<ReduceRequest, 'metrics' | 'labels' | 'by'>>(
   request: Request,
 ): Request {
-  if (request.by.includes('series')) return request;
+  if (request.by.includes('series') || !request.metrics.some(mayHaveDoubles)) return request;
   const metrics = request.metrics.flatMap((selector) => {
     const { name, labels } = parseSelector(selector);
     const named = [...labels.map(([label]) => label), ...request.by, ...Object.keys(request.labels)];
@@ -62,10 +65,11 @@ export interface WithOldAgents {
 /** Null unless the request is for the growth of totals. */
 export function withOldAgents(request: ReduceRequest): WithOldAgents | null {
   const { fn, by, metrics } = request;
+  if (fn.kind !== 'rate' && fn.kind !== 'increase') return null;
   const names = new Set(metrics.map((selector) => parseSelector(selector).name));
   const [name = ''] = names;
   const devices = TOTALS.get(name);
-  if (devices === undefined || names.size > 1 || (fn.kind !== 'rate' && fn.kind !== 'increase')) return null;
+  if (devices === undefined || names.size > 1) return null;
   if (by.includes('series') || by.includes('metric')) return null;
   const old = metrics.flatMap((selector) =>
     devices.globs.map((glob) => withLabels(devices.metric + selector.slice(name.length), `${devices.label}=${glob}`)),

@@ -196,6 +196,7 @@ const QUOTED_VALUE = /=\s*".*?(?:("\s*)(?=[,}]|$)|$)/gs;
 
 /** Splits at the commas that are not in a quoted value and, if `bracesProtect`, not in braces. */
 function splitAtCommas(text: string, bracesProtect: boolean): string[] {
+  if (!text.includes(',')) return [text];
   const masked = text.replace(QUOTED_VALUE, (value, end?: string) =>
     end === undefined ? value : ' '.repeat(value.length),
   );
