@@ -267,7 +267,7 @@ export async function inject(step: Step, ports: InflictPorts): Promise<Begun> {
     return (host) => targetShards.has(inShard(host));
   }
 
-  async function load({ kind, rate, metrics, rangeMs, targets }: StepOf<'load'>): Promise<Begun> {
+  async function load({ kind, rate, metrics, rangeMs, forMs, targets }: StepOf<'load'>): Promise<Begun> {
     const own = random.fork(`load/${stage.clock.monotonic()}`);
     const victims = brokersOf(targets);
     if (kind === 'queries') {
@@ -275,7 +275,7 @@ export async function inject(step: Step, ports: InflictPorts): Promise<Begun> {
       return { victims, ...startQueries(stage, queried, { rate, rangeMs }, own) };
     }
     if (kind !== 'cloned-host')
-      return { victims, effect: startRows(stage, { kind, rate, metrics }, await isForTarget(targets), own) };
+      return { victims, effect: startRows(stage, { kind, rate, metrics, forMs }, await isForTarget(targets), own) };
     const [original] = targets.length === 0 ? hosts : hostsOf(targets);
     if (original === undefined) throw new Error('there is no such host to clone');
     const copy = clone(original);

@@ -16,6 +16,13 @@ import type { Effect, Stage, StageBroker } from './stage.ts';
 /** The kinds of load that send rows. A cloned host is a real agent instead (agents.ts). */
 type RowKind = Exclude<StepOf<'load'>['kind'], 'queries' | 'cloned-host'>;
 
+interface RowLoad {
+  readonly kind: RowKind;
+  readonly rate: number;
+  readonly metrics: number;
+  readonly forMs?: Millis | null;
+}
+
 interface Item {
   readonly host: string;
   readonly timestamp: Millis;
@@ -26,6 +33,9 @@ interface Item {
 }
 
 const TICK_MS = 100;
+/** A load that lasts this long sends once a second, as an agent does. Its cost is that of its batches, more than that of its rows. */
+const LONG_MS = 10 * 60_000;
+const LONG_TICK_MS = 1_000;
 const LATE_MS = 10 * 60_000;
 export const FLOODED_HOSTS = 50;
 const BATCH_ROWS = 500;
@@ -100,7 +110,7 @@ export function openSender(
 /** @param isWanted chooses among the made-up hosts. */
 export function startRows(
   stage: Stage,
-  { kind, rate, metrics }: { readonly kind: RowKind; readonly rate: number; readonly metrics: number },
+  { kind, rate, metrics, forMs }: RowLoad,
   isWanted: (host: string) => boolean,
   random: Random,
   // Each kind has its own hosts, so that the rows of two steps do not mix.
@@ -110,12 +120,13 @@ export function startRows(
     .filter(isWanted)
     .slice(0, kind === 'flood' ? FLOODED_HOSTS : 1);
   const { waiting, link } = openSender(stage, `load:${kind}`, random, (schema) => seriesOf(schema, metrics));
+  const tickMs = (forMs ?? 0) >= LONG_MS ? LONG_TICK_MS : TICK_MS;
   let made = 0;
   let isOver = false;
 
   function tick(): void {
     if (isOver) return;
-    const due = rate * (TICK_MS / 1000) + random.next();
+    const due = rate * (tickMs / 1000) + random.next();
     const now = stage.clock.now();
     for (let at = 0; at < Math.floor(due) && waiting.length < WAITING_ROWS_MAX; at++)
       waiting.push(
@@ -123,11 +134,11 @@ export function startRows(
           kind,
           names[made % names.length] ?? '',
           new Float64Array(metrics).fill(made++),
-          now - TICK_MS + (at * TICK_MS) / due,
+          now - tickMs + (at * tickMs) / due,
         ),
       );
     link.recorded();
-    stage.clock.after(TICK_MS, tick);
+    stage.clock.after(tickMs, tick);
   }
   tick();
   return {
