@@ -7,6 +7,7 @@
 import type { Json } from '../../../src/actors/base/api/table/json.ts';
 import { VedetteError } from '../../../src/core/base/errors.ts';
 import type { Millis } from '../../../src/core/base/ids.ts';
+import type { Timer } from '../../../src/streams/time/clock.ts';
 import { createClockView } from '../../../src/streams/time/clock-view.ts';
 import type { Random } from '../../../src/streams/random.ts';
 import { repeat } from '../../../src/streams/time/repeat.ts';
@@ -121,6 +122,7 @@ export async function startLastingProblem(stage: Stage, { steps }: Scenario, ran
   }
   let wrong: string | null = null;
   let outage: Promise<void> = Promise.resolve();
+  let looking: Timer | undefined;
 
   /** Returns the rules whose alerts fire. */
   async function look(): Promise<string[] | null> {
@@ -144,7 +146,7 @@ export async function startLastingProblem(stage: Stage, { steps }: Scenario, ran
   return {
     begin() {
       target.isLagging = true;
-      repeat(clock, EVERY_MS, () => void look());
+      looking = repeat(clock, EVERY_MS, () => void look());
       outage = (async () => {
         await sleep(clock, random.integer(0, 10_000));
         target.scrape = pick(random, ['fails', 'silent'] as const);
@@ -155,6 +157,7 @@ export async function startLastingProblem(stage: Stage, { steps }: Scenario, ran
     async finish() {
       await outage;
       await sleep(clock, RANGE_MS);
+      looking?.cancel();
       // A clock that has jumped stays wrong. Then its broker finds no current samples, and no alert can change.
       if (steps.some((step) => step.fault === 'clock' && Math.abs(step.jumpMs) >= RANGE_MS)) await look();
       else {

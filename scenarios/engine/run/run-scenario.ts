@@ -309,10 +309,23 @@ async function play(scenario: Scenario, given: Stage, options: RunOptions, runni
   return reportOf(facts, epoch + from);
 }
 
+/** Each of these only watches the cluster for most of a minute, so they can share that time. */
+const SIDE_BY_SIDE: readonly ExpectationName[] = ['alerts-match-model', 'alerts-told'];
+
+async function judgeAll(facts: Facts): Promise<ExpectationReport[]> {
+  const { expect } = facts.scenario;
+  const reports: Promise<ExpectationReport>[] = [];
+  for (const [at, expectation] of expect.entries()) {
+    reports.push(judge(facts, expectation));
+    const isShared = [expectation, expect[at + 1]].every((one) => one && SIDE_BY_SIDE.includes(one.expect));
+    if (!isShared) await Promise.all(reports);
+  }
+  return Promise.all(reports);
+}
+
 async function reportOf(facts: Facts, startedAt: Millis): Promise<Report> {
   const { scenario, stage, hosts, timeline, occurrences, faults, gaps, from, to } = facts;
-  const expectations: ExpectationReport[] = [];
-  for (const expectation of scenario.expect) expectations.push(await judge(facts, expectation));
+  const expectations = await judgeAll(facts);
   for (const step of scenario.steps)
     if (step.when !== null && step.isRequired && occurrences.every((occurrence) => occurrence.step !== step))
       expectations.push({ expectation: `${step.text} begins`, isMet: false, evidence: 'its condition was never true' });
