@@ -105,5 +105,6 @@ steps:
 expect:
   - { matches-model: true }
   - { alerts-match-model: true }
-  - { alerts-told: true }
   - { one-leader-per-term: true }
+  # Apart from alerts-match-model, so that it watches the time after that, as in the run that found the bug.
+  - { alerts-told: true }
