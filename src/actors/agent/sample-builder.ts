@@ -4,7 +4,7 @@
 // Invariant: brokers accept every sample. They would refuse a whole row for one series, so such a series is left out here.
 import { BoundedMap } from '../../core/base/bounded-map.ts';
 import { roundTo } from '../../core/base/text/decimals.ts';
-import { problemWithSeries } from '../../core/data/model/frame-check.ts';
+import { problemWithSeries } from '../../core/data/model/series-check.ts';
 import type { SeriesDefinition } from '../../core/data/model/frame.ts';
 import { type HostMetric, hostMetrics } from '../../core/data/model/host-metrics.ts';
 import type { Millis } from '../../core/base/ids.ts';

@@ -3,7 +3,7 @@ import { distinctUntilChanged, map, type Observable, share, skip, startWith } fr
 import type { AuditRecord } from '../../../core/features/control/audit-log.ts';
 import type { ControlState } from '../../../core/features/control/control-state.ts';
 import { invalidArgument } from '../../../core/base/errors.ts';
-import { checkHostLabels } from '../../../core/data/model/frame-check.ts';
+import { checkHostLabels } from '../../../core/data/model/label-check.ts';
 import type { LogIndex } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { MINUTE_MS } from '../../../core/base/text/units.ts';

@@ -2,7 +2,7 @@
 import { createRoster, type Roster } from '../../../core/features/checks/roster.ts';
 import type { StoredCheck } from '../../../core/features/checks/stored-check.ts';
 import type { Verdict } from '../../../core/features/checks/vote.ts';
-import { checkHostLabels } from '../../../core/data/model/frame-check.ts';
+import { checkHostLabels } from '../../../core/data/model/label-check.ts';
 import { parseHostId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { vedette } from '../../../core/data/proto/proto.ts';

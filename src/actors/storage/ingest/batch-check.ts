@@ -1,12 +1,8 @@
 // Checks the batches of one session, and splits their rows by shard. An agent sends each schema (list of series) only once, and may send
 // a row as the change from the one before, so both are kept here.
 import { invalidArgument } from '../../../core/base/errors.ts';
-import {
-  type AcceptedTimes,
-  checkFrame,
-  checkHostLabels,
-  type RejectedFrame,
-} from '../../../core/data/model/frame-check.ts';
+import { type AcceptedTimes, checkFrame, type RejectedFrame } from '../../../core/data/model/frame-check.ts';
+import { checkHostLabels } from '../../../core/data/model/label-check.ts';
 import type { Schema } from '../../../core/data/model/frame.ts';
 import { type HostId, parseReportedHostId, type ShardId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';

@@ -6,7 +6,7 @@
 import { Subscription } from 'rxjs';
 import { clockSkew } from '../../../core/base/clock-skew.ts';
 import { invalidArgument, type VedetteError } from '../../../core/base/errors.ts';
-import { checkHostLabels } from '../../../core/data/model/frame-check.ts';
+import { checkHostLabels } from '../../../core/data/model/label-check.ts';
 import { type HostId, type Millis, parseReportedHostId, type ShardId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { isOwnHost } from '../../../core/data/model/own-hosts.ts';

@@ -3,7 +3,7 @@
 // A replica finds it in the log of the host's shard. After a start, it must first apply that log, while all its agents return. So the search
 // goes on until the replica is current, and the agent has a send window of 0 meanwhile. That delays its rows, so the search is short unless
 // there are many agents.
-import { fitsFrame } from '../../../core/data/model/frame-check.ts';
+import { fitsFrame } from '../../../core/data/model/series-check.ts';
 import type { Schema } from '../../../core/data/model/frame.ts';
 import type { HostId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';

@@ -5,7 +5,7 @@ import { checkHostRoot } from '../../../actors/agent/watch/host/host-root.ts';
 import { listSockets } from '../../../actors/transports/host/list-sockets.ts';
 import { systemctl } from '../../../actors/transports/host/systemd.ts';
 import { describeError, invalidArgument } from '../../../core/base/errors.ts';
-import { checkHostLabels } from '../../../core/data/model/frame-check.ts';
+import { checkHostLabels } from '../../../core/data/model/label-check.ts';
 import { splitSelectors } from '../../../core/data/model/names.ts';
 import { parseDuration } from '../../../core/base/text/units.ts';
 import { hasUnescapedLogin } from '../../../core/base/net/url-login.ts';

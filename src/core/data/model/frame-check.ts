@@ -1,27 +1,16 @@
-// Checks frames from agents. A frame is a message with rows of one host. It becomes rows, a rejection with a code, or both if only some of
-// its rows are too old or too far in the future.
-import { invalidArgument, VedetteError } from '../../base/errors.ts';
+// Checks frames from agents, and the schemas that agents announce for them. A frame is a message with rows of one host. It becomes rows,
+// a rejection with a code, or both if only some of its rows are too old or too far in the future.
+import { VedetteError } from '../../base/errors.ts';
 import type { HostRows, Schema, SchemaChange, SeriesDefinition } from './frame.ts';
 import { type HostId, type Millis, parseReportedHostId } from '../../base/ids.ts';
 import { limits } from '../../base/limits.ts';
-import { isLabelName, isMetricName, isVerbatim, seriesKey } from './names.ts';
+import { seriesKey } from './names.ts';
 import { vedette } from '../proto/proto.ts';
 import { fixed } from '../../base/text/rounding.ts';
+import { Refusal, type RejectionCode } from './refusal.ts';
 import { applyRuns, lengthOfRuns } from './schema-change.ts';
-import { pack, selectRows, seriesBytes, seriesFromProto, unpack } from './series-codec.ts';
-import { sizeText } from '../../base/text/units.ts';
-import { isLongerThan, isUnicode } from '../../base/text/unicode.ts';
-
-export type RejectionCode =
-  | 'bad_host_id'
-  | 'bad_metric_name'
-  | 'length_mismatch'
-  | 'not_ascending'
-  | 'too_old'
-  | 'too_far_in_future'
-  | 'over_limit'
-  | 'unknown_schema'
-  | 'duplicate_host';
+import { checkCount, checkDefinition, checkSeries, checkTogether } from './series-check.ts';
+import { pack, selectRows, seriesFromProto, unpack } from './series-codec.ts';
 
 export interface CheckedFrame {
   readonly verdict: 'taken';
@@ -69,16 +58,7 @@ export interface AnnouncedSchema {
   readonly schema: Schema;
 }
 
-const { rowsPerFrameMax, seriesPerHostMax, seriesBytesMax, labelsMax, labelValueMax } = limits.frames;
-const { hostLabelsMax, hostLabelValueMax } = limits.frames;
-
-class Refusal extends Error {
-  readonly code: RejectionCode;
-  constructor(code: RejectionCode, reason: string) {
-    super(reason);
-    this.code = code;
-  }
-}
+const { rowsPerFrameMax } = limits.frames;
 
 export function checkFrame(frame: vedette.v1.IHostFrame, context: FrameContext): CheckedFrame | RejectedFrame {
   try {
@@ -222,117 +202,6 @@ function fromPacked(
   return { schema, packed };
 }
 
-/** @throws Refusal. */
-function checkSeries(series: readonly SeriesDefinition[]): void {
-  checkCount(series.length);
-  series.forEach(checkDefinition);
-  checkTogether(series, series.map(seriesKey));
-}
-
-/** @throws Refusal. */
-function checkCount(series: number): void {
-  if (series === 0) throw new Refusal('length_mismatch', 'the frame has no columns');
-  if (series > seriesPerHostMax)
-    throw new Refusal('over_limit', `the host has ${series} series; the maximum is ${seriesPerHostMax}`);
-}
-
-/** Checks that valid series fit into one frame. @throws Refusal. */
-function checkTogether(series: readonly SeriesDefinition[], keys: readonly string[]): void {
-  const seen = new Set<string>();
-  for (const key of keys) {
-    if (seen.has(key)) throw new Refusal('bad_metric_name', `the frame has ${key} twice`);
-    seen.add(key);
-  }
-  const bytes = seriesBytes(series);
-  if (bytes > seriesBytesMax)
-    throw new Refusal(
-      'over_limit',
-      `the definitions of the series are larger than ${sizeText(seriesBytesMax)}, the maximum for a host`,
-    );
-}
-
-/** @throws Refusal. */
-function checkDefinition({ metric, labels, unit }: SeriesDefinition): void {
-  const isAnyName = isVerbatim(labels);
-  if (isAnyName) checkVerbatimName(metric, 'the name', 'a metric');
-  else if (!isMetricName(metric))
-    throw new Refusal(
-      'bad_metric_name',
-      `${JSON.stringify(metric)} is not a valid metric name: use 1 to 200 letters, digits and _ . : / -, starting with a letter or _`,
-    );
-  checkLabels(labels, metric, labelsMax, labelValueMax, isAnyName);
-  checkText(unit, 'the unit', metric);
-  if (unit.includes('\0'))
-    throw new Refusal('bad_metric_name', `the unit of ${metric} is ${JSON.stringify(unit)}; a unit cannot hold a NUL`);
-}
-
-/** DuckDB ends a statement at a NUL, and labels are kept in objects. @throws Refusal. */
-function checkVerbatimName(name: string, what: string, of: string): void {
-  checkText(name, what, of);
-  if (name === '' || name === '__proto__' || name.includes('\0'))
-    throw new Refusal(
-      'bad_metric_name',
-      `${what} of ${of} is ${JSON.stringify(name)}; a name cannot be empty or __proto__, or hold a NUL`,
-    );
-}
-
-/** UTF-8 cannot hold half of a surrogate pair, so texts that differ in one would become equal in the log. @throws Refusal. */
-function checkText(text: string, what: string, of: string, max: number = labelValueMax): void {
-  if (isLongerThan(text, max)) throw new Refusal('over_limit', `${what} of ${of} is longer than ${max} characters`);
-  if (!isUnicode(text))
-    throw new Refusal('bad_metric_name', `${what} of ${of} is ${JSON.stringify(text)}, which is not valid Unicode`);
-}
-
-const LABEL_NAMES = 'use up to 200 of a-z, A-Z, 0-9 and _ . : / -, and begin with a letter';
-
-/** @throws Refusal. */
-function checkLabels(
-  labels: Readonly<Record<string, string>>,
-  of: string,
-  countMax: number,
-  valueMax: number,
-  isAnyName = false,
-): void {
-  const names = Object.keys(labels);
-  if (names.length > countMax)
-    throw new Refusal('over_limit', `${of} has ${names.length} labels; the maximum is ${countMax}`);
-  for (const name of names) {
-    if (isAnyName) checkVerbatimName(name, 'the name of a label', of);
-    else if (!isLabelName(name))
-      throw new Refusal('bad_metric_name', `${of}: ${JSON.stringify(name)} is not a valid label name; ${LABEL_NAMES}`);
-    checkText(labels[name] ?? '', `label ${name}`, of, valueMax);
-  }
-}
-
-/** Returns the reason why a series cannot be stored, or ''. */
-export const problemWithSeries = (series: SeriesDefinition): string => problemOf(() => checkDefinition(series));
-
-/** Returns the reason why no host can have this name, or ''. */
-export const problemWithInstance = (name: string): string => problemOf(() => checkText(name, 'the name', 'the host'));
-
-function problemOf(act: () => void): string {
-  try {
-    act();
-    return '';
-  } catch (error) {
-    if (error instanceof Refusal) return error.message;
-    throw error;
-  }
-}
-
-/** Checks the labels of a host. @throws VedetteError INVALID_ARGUMENT that names `field`. */
-export function checkHostLabels(labels: Readonly<Record<string, string>>, field: string): void {
-  const problem = problemOf(() => checkLabels(labels, 'the host', hostLabelsMax, hostLabelValueMax));
-  if (problem !== '') throw invalidArgument(field, problem);
-}
-
-/** False if a schema of stored samples, such as those of remote write, is too large for a frame. */
-export const fitsFrame = ({ series, keys }: Schema): boolean =>
-  problemOf(() => {
-    checkCount(series.length);
-    checkTogether(series, keys);
-  }) === '';
-
 /** @param announced returns a schema of the session, which may be the base of this one. */
 export function checkSchema(
   schema: vedette.v1.ISchema,
@@ -372,7 +241,8 @@ function fromChange(
     );
   checkCount(length);
   added.forEach(checkDefinition);
-  const [series, keys] = [applyRuns(base.series, added, runs), applyRuns(base.keys, added.map(seriesKey), runs)];
+  const series = applyRuns(base.series, added, runs);
+  const keys = applyRuns(base.keys, added.map(seriesKey), runs);
   checkTogether(series, keys);
   return intern(series, { change: { baseHash: base.hash, added, runs } });
 }

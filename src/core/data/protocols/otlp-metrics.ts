@@ -5,7 +5,8 @@
 //   exponential   the same, with the bounds of classic-buckets.ts
 //   target_info   1, with the attributes of the resource
 import type { SeriesDefinition, SeriesKind } from '../model/frame.ts';
-import { problemWithInstance, problemWithSeries } from '../model/frame-check.ts';
+import { problemWithInstance } from '../model/label-check.ts';
+import { problemWithSeries } from '../model/series-check.ts';
 import type { HostId, Millis } from '../../base/ids.ts';
 import { hostIdFrom } from '../../base/instances.ts';
 import { limits } from '../../base/limits.ts';

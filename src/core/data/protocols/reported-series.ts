@@ -1,7 +1,7 @@
 // Samples that another program reports in a protocol of its own, such as Prometheus's remote write.
 import type { SeriesDefinition } from '../model/frame.ts';
 import type { HostId } from '../../base/ids.ts';
-import { problemWithSeries } from '../model/frame-check.ts';
+import { problemWithSeries } from '../model/series-check.ts';
 import type { ClassicHistogram } from './classic-buckets.ts';
 
 export { hostIdFrom } from '../../base/instances.ts';

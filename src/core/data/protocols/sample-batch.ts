@@ -1,7 +1,8 @@
 // The samples of one request, on their way from a parser to records (`SampleRecord` in frame.ts). It counts those that cannot be stored.
 import { tooLargeBody } from '../../base/decoded-size.ts';
 import type { SampleRecord, Schema, SeriesDefinition } from '../model/frame.ts';
-import { type AcceptedTimes, type InternSchema, problemWithSeries, problemWithTime } from '../model/frame-check.ts';
+import { type AcceptedTimes, type InternSchema, problemWithTime } from '../model/frame-check.ts';
+import { problemWithSeries } from '../model/series-check.ts';
 import type { HostId, Millis } from '../../base/ids.ts';
 import { instanceName, NO_HOST } from '../../base/instances.ts';
 import { limits } from '../../base/limits.ts';
