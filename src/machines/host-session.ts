@@ -203,6 +203,7 @@ export const hostSessionMachine = setup({
   states: {
     unseen: {
       description: 'No heartbeat has arrived yet. There may be rows.',
+      // A new leader's chart goes on to the replicated state. xstate's `resolveState` would not start the timer of that state.
       always: [
         { guard: 'wasOnline', target: 'online' },
         { guard: 'wasStale', target: 'stale' },
