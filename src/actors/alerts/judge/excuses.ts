@@ -62,7 +62,7 @@ export function createExcuses({ trouble, leaderlessShards, rules, clock }: Alert
       const { isLagging, overloadedAt } = trouble();
       return isWithinLimit(rule.name, isLagging, at) || at - overloadedAt < rule.afterOverloadMs;
     }
-    // A sender need not give `server_time_ms`. Without it, the error of its clock looks like waiting (ingest/report-session.ts).
+    // A sender need not give `server_time_ms`. Without it, the error of its clock looks like waiting (ingest/session-heartbeats.ts).
     return (rule.metric === 'vedette.host.clock_skew' || needsAllRows(rule)) && mayLackRows(rule, isPartial);
   }
 

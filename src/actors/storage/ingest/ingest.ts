@@ -18,14 +18,10 @@ import type { SchemaCache } from '../../cluster/shard/schemas.ts';
 import type { LogAgent } from './agent-questions.ts';
 import { fallbackOrder } from './fallback-order.ts';
 import { createGatherer, type Gatherer, lossesOf } from './gatherer.ts';
-import {
-  type ReceivedHeartbeat,
-  openReportSession,
-  type ReportSession,
-  type ReportSessionPorts,
-} from './report-session.ts';
+import { openReportSession, type ReportSession, type ReportSessionPorts } from './report-session.ts';
 import type { Pacing } from './pacing.ts';
 import { createRouter } from './router.ts';
+import type { ReceivedHeartbeat } from './session-heartbeats.ts';
 import { createSessionRoom } from './session-room.ts';
 
 export interface Ingest {
