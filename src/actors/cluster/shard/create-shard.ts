@@ -19,7 +19,7 @@ import { createShardState, type ShardState, type ShardStatePorts } from './repli
 import { createSweeper } from './replica/sweeper.ts';
 import type { Shard } from './shard.ts';
 
-export interface ShardPorts extends ShardStatePorts, SavedStatePorts, LeaderPorts {
+interface ShardPorts extends ShardStatePorts, SavedStatePorts, LeaderPorts {
   /** Creates the Raft group member that applies entries to `machine`. */
   readonly raft: (machine: StateMachine) => RaftGroup;
   readonly log: LogStore;

@@ -36,7 +36,7 @@ export interface Proposer {
   stop(): void;
 }
 
-export interface ProposerPorts extends EntryFillerPorts, PendingEntriesPorts {
+interface ProposerPorts extends EntryFillerPorts, PendingEntriesPorts {
   /** True while the files are behind the log. An import then has to wait, or it would fill the log, and live rows would be refused. */
   readonly isFilingBehind: () => boolean;
   readonly tick: Tick;

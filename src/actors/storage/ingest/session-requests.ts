@@ -10,7 +10,7 @@ import type { SessionAnswers } from './session-answers.ts';
 import type { SessionBatches } from './session-batches.ts';
 import type { SessionHeartbeats } from './session-heartbeats.ts';
 
-export interface SessionRequests {
+interface SessionRequests {
   /** The first request of the session; null before it. */
   hello(): vedette.v1.IHello | null;
   /** @throws VedetteError if the request is invalid or not allowed. That ends the session. */

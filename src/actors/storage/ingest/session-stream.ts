@@ -9,7 +9,7 @@ import type { ReportCall } from '../../base/api/monitor-service.ts';
 import { createArrivals } from './arrivals.ts';
 import type { RowQueue } from './row-queue.ts';
 
-export interface SessionStream {
+interface SessionStream {
   /** Subscribes to the stream. The listener may be called at once. */
   start(): void;
   /** True if the waiting requests are below half of their limit. */

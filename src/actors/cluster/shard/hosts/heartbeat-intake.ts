@@ -14,7 +14,7 @@ import type { SampleWatch } from './sample-watch.ts';
 import type { SessionRouter } from './session-router.ts';
 import type { TargetStates } from './target-states.ts';
 
-export interface HeartbeatIntake {
+interface HeartbeatIntake {
   /** @returns the agents that report under the host's id at the same time: none, or at least two. */
   take(beat: HostHeartbeat): readonly AgentAddress[];
   /** Call this when the host has a record. Takes the heartbeat that came before its first samples, if there is one. */

@@ -43,7 +43,7 @@ export interface HostStates {
   stop(): void;
 }
 
-export interface HostStatesPorts extends HostSessionPorts {
+interface HostStatesPorts extends HostSessionPorts {
   readonly heartbeats: Observable<ShardHeartbeats>;
 }
 

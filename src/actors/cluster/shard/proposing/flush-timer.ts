@@ -12,14 +12,14 @@ import type { Tick } from '../tick.ts';
 import type { PendingEntries } from './pending-entries.ts';
 import type { ProposalQueue } from './proposal-queue.ts';
 
-export interface FlushTimer {
+interface FlushTimer {
   /** @param isGathered true if the rows waited while another entry was in progress. Then they need no more time to gather. */
   schedule(isGathered?: boolean): void;
   /** A flush that is due already still happens. */
   stop(): void;
 }
 
-export interface FlushTimerPorts {
+interface FlushTimerPorts {
   readonly raft: Pick<RaftGroup, 'status'>;
   readonly queue: Pick<ProposalQueue, 'bytes' | 'isUrgent'>;
   readonly pending: Pick<PendingEntries, 'isEmpty'>;

@@ -25,7 +25,7 @@ import type { Tick } from '../tick.ts';
 import type { Filing } from './filing.ts';
 import type { ShardState } from './shard-state.ts';
 
-export interface LeaderDuties extends Pick<Shard, 'propose' | 'markTime' | 'forget'> {
+interface LeaderDuties extends Pick<Shard, 'propose' | 'markTime' | 'forget'> {
   /** Follows the status of the Raft member from now on. */
   start(): void;
   /** Called when the records of these hosts were applied, before the samples of the same entry. */

@@ -6,7 +6,7 @@ import type { Clock, Timer } from '../../../../streams/time/clock.ts';
 import type { Filing } from './filing.ts';
 import type { ShardState } from './shard-state.ts';
 
-export interface Sweeper {
+interface Sweeper {
   /** Does nothing if `soon` has started it already. */
   start(): void;
   /** Brings the next round forward. */
@@ -14,7 +14,7 @@ export interface Sweeper {
   stop(): void;
 }
 
-export interface SweeperPorts {
+interface SweeperPorts {
   readonly state: Pick<ShardState, 'series' | 'schemas' | 'hosts' | 'appliedIndex'>;
   readonly filing: Pick<Filing, 'storedBeforeMs' | 'inFilesBeforeMs'>;
   /** The oldest entry in the log. */
