@@ -16,6 +16,6 @@ export function fromTable<TEffect extends Effect, TEvent>(
   table: EffectTable<TEffect, TEvent>,
 ): (effect: TEffect, event: TEvent | null) => void {
   // TypeScript cannot see that the type of an effect selects the function for its parameters.
-  const byType = table as Readonly<Record<TEffect['type'], (params: unknown, event: TEvent | null) => void>>;
+  const byType = table as unknown as Readonly<Record<TEffect['type'], (params: unknown, event: TEvent | null) => void>>;
   return (effect, event) => byType[effect.type as TEffect['type']](effect.params, event);
 }

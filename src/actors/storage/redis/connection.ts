@@ -39,6 +39,10 @@ export interface RedisConnection {
 
 const PING = redisCommand('ping', '');
 
+/** The error, if it says something about the connection. NOSCRIPT only asks for the text of a script. */
+const problemOf = ({ isOptional }: RedisCommand, error: Error | null): Error | null =>
+  isOptional === true || error?.message.startsWith('NOSCRIPT') ? null : error;
+
 export function createConnection(ports: ConnectionPorts): RedisConnection {
   const { id, mode, clock, random, inspector } = ports;
   const { attemptMs, recoveredAfterMs, steadyMs, failoverMs, retryBaseMs, retryMaxMs, retrySoonMs, pingMs } =
@@ -152,8 +156,7 @@ export function createConnection(ports: ConnectionPorts): RedisConnection {
       busyBytes += size;
       link?.send(command, (error, reply) => {
         busyBytes -= size;
-        // NOSCRIPT only asks for the text of a script.
-        const problem = command.isOptional === true || error?.message.startsWith('NOSCRIPT') ? null : error;
+        const problem = problemOf(command, error);
         ports.answered(clock.monotonic() - began, problem);
         if (problem !== null) checkError(problem);
         done(error, reply);
