@@ -1,14 +1,14 @@
-// Every failure of Redis, with 100 hosts that continue to report. Each time, samples must be acknowledged, queries must succeed, and the brokers
+// Every failure of Redis, with hosts that continue to report. Each time, samples must be acknowledged, queries must succeed, and the brokers
 // must report the problem. Within a minute after Redis is back, it must have all rows of its TTL again. Each kind of deployment has its own
 // test file, so that no file is much longer than the others.
 //
-// Ten hosts begin with rows for nearly the whole TTL, because comparing them after each failure takes most of the time. With PAST_HOSTS=100,
-// all do, and the printed times of recovery are those of docs/benchmarks.md. To run only some failures, name them:
+// With PAST_HOSTS=100, the cluster has 100 hosts with rows for nearly the whole TTL, and the printed times of recovery are those of
+// docs/benchmarks.md. To run only some failures, name them:
 // ONLY='frozen|killed' npm test -- test/redis/cluster-failures
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { RedisDeployment, RedisServer } from '../../scenarios/engine/live/redis-server.ts';
-import { type StoredCluster, startStoredCluster } from '../support/stored-cluster.ts';
+import { type StoredCluster, type StoredClusterOptions, startStoredCluster } from '../support/stored-cluster.ts';
 import { until } from '../support/until.ts';
 
 /** Starts the failure. Resolves with a function that ends it. */
@@ -20,7 +20,22 @@ export interface World {
 }
 
 const onlyFailure = new RegExp(process.env['ONLY'] ?? '');
-const hostsWithHistory = Number(process.env['PAST_HOSTS'] ?? 10);
+const pastHosts = process.env['PAST_HOSTS'];
+const BENCHMARK: StoredClusterOptions = {
+  hosts: 100,
+  history: 840,
+  hostsWithHistory: Number(pastHosts),
+  flags: ['--shards', '8'],
+  isTimed: true,
+};
+/** Each broker and each primary of a Cluster still gets some hosts. Only the leader of a shard writes to Redis, so a shard needs no followers. */
+const SMALL: StoredClusterOptions = {
+  hosts: 24,
+  history: 840,
+  hostsWithHistory: 4,
+  flags: ['--shards', '4', '--replicas', '1', '--programs', 'off'],
+  isTimed: false,
+};
 export const FAILING_MS = 5_000;
 export const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 export const onAll = (servers: readonly RedisServer[], ...command: (string | number)[]) =>
@@ -73,7 +88,7 @@ export const anotherType = (servers: readonly RedisServer[], tag: (host: string)
 });
 
 export function testFailures(name: string, start: () => Promise<World>): void {
-  const test = suite<{ world: World; brokers: StoredCluster }>(name);
+  const test = suite<{ world: World; brokers?: StoredCluster }>(name);
   const printRecovery = (failure: string, seconds: number): void =>
     console.log(`# ${name}, ${failure}: all rows are there again after ${seconds.toFixed(1)} s`);
 
@@ -81,18 +96,15 @@ export function testFailures(name: string, start: () => Promise<World>): void {
     context.world = await start();
   });
   test.after(async ({ world, brokers }) => {
-    await brokers.stop();
+    // If the brokers did not start, an error here would hide the reason.
+    await brokers?.stop();
     await world.deployment.stop();
   });
 
   test('brokers start while Redis is down', async (context) => {
     const { servers } = context.world.deployment;
     await Promise.all(servers.map((server) => server.kill()));
-    context.brokers = await startStoredCluster(context.world.deployment, {
-      hosts: 100,
-      history: 840,
-      hostsWithHistory,
-    });
+    context.brokers = await startStoredCluster(context.world.deployment, pastHosts === undefined ? SMALL : BENCHMARK);
     const { storage, untilInSync } = context.brokers;
     assert.ok((await storage()).every(({ state }) => state === 'degraded'));
     await Promise.all(servers.map((server) => server.restart()));
@@ -100,6 +112,7 @@ export function testFailures(name: string, start: () => Promise<World>): void {
   });
 
   test('the storage recovers from every failure', async ({ world, brokers }) => {
+    if (brokers === undefined) throw new Error('the brokers did not start');
     for (const [failure, { said, begin }] of Object.entries(world.failures)) {
       if (!onlyFailure.test(failure)) continue;
       let seconds = 0;

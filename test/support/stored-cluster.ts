@@ -1,6 +1,6 @@
 // A cluster under load that writes to Redis. Tests can check that samples are acknowledged and queries succeed, what the brokers report about the
 // storage, and whether Redis has the same rows as the brokers.
-import { createFleet } from '../../bench/support/fleet.ts';
+import { createFleet, type Fleet } from '../../bench/support/fleet.ts';
 import { openForwarder } from '../../bench/support/forwarder.ts';
 import { type Lane, startLoad } from '../../bench/support/ingest-load.ts';
 import { createComparison, differs } from '../../src/actors/storage/redis/compare.ts';
@@ -10,8 +10,8 @@ import { vedette } from '../../src/core/data/proto/proto.ts';
 import { startCluster } from './cluster-process.ts';
 import type { RedisDeployment } from '../../scenarios/engine/live/redis-server.ts';
 import { openStore } from './redis-stores.ts';
-// The time of a recovery is measured, so its wait takes no rests.
-import { until } from '../../scenarios/engine/live/until.ts';
+import { until as untilWithoutRests } from '../../scenarios/engine/live/until.ts';
+import { until } from './until.ts';
 
 export interface StoredCluster {
   readonly hosts: readonly HostId[];
@@ -29,6 +29,10 @@ export interface StoredClusterOptions {
   /** The number of seconds of history that the first hosts have. The others have one minute. */
   readonly history: number;
   readonly hostsWithHistory: number;
+  /** For `vedette up`. */
+  readonly flags: readonly string[];
+  /** Whether `untilInSync` repeats a comparison without rests. Its time is exact then, but the comparisons take a whole core. */
+  readonly isTimed: boolean;
 }
 
 const METRICS = 10;
@@ -37,6 +41,8 @@ const HEALED_WITHIN_MS = 60_000;
 /** Rows of each host in one batch of the history. */
 const HISTORY_ROWS = 60;
 const COMPARED_AT_ONCE = 8;
+/** The hosts are queried in turn, each once in this time. */
+const QUERY_ROUND_MS = 20_000;
 
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
@@ -98,7 +104,17 @@ function reconnectingLane(open: () => Lane): Lane {
   };
 }
 
-async function sendHistory(lane: Lane, fleet: ReturnType<typeof createFleet>, options: StoredClusterOptions) {
+function openLanes(brokers: readonly string[], clients: ReturnType<typeof createMonitorClients>, fleet: Fleet): Lane[] {
+  let opened = 0;
+  return brokers.map(() =>
+    reconnectingLane(() => {
+      const address = brokers[opened % brokers.length] ?? '';
+      return openForwarder(clients.get(address), fleet, `load-${opened++}`);
+    }),
+  );
+}
+
+async function sendHistory(lane: Lane, fleet: Fleet, options: StoredClusterOptions) {
   const { hosts, history, hostsWithHistory } = options;
   const sent: Promise<void>[] = [];
   const start = Math.floor(Date.now() / 1000) - history;
@@ -118,18 +134,12 @@ export async function startStoredCluster(
   { url }: RedisDeployment,
   options: StoredClusterOptions,
 ): Promise<StoredCluster> {
-  const { hosts: count, history } = options;
-  const cluster = await startCluster(['--shards', '8', '--storage', url]);
+  const { hosts: count, history, flags, isTimed } = options;
+  const cluster = await startCluster([...flags, '--storage', url]);
   const clients = createMonitorClients();
   const fleet = createFleet(count, METRICS);
   const hosts = Array.from({ length: count }, (_, host) => `host-${host}` as HostId);
-  let opened = 0;
-  const lanes = cluster.brokers.map(() =>
-    reconnectingLane(() => {
-      const address = cluster.brokers[opened % cluster.brokers.length] ?? '';
-      return openForwarder(clients.get(address), fleet, `load-${opened++}`);
-    }),
-  );
+  const lanes = openLanes(cluster.brokers, clients, fleet);
 
   const [first] = lanes;
   if (first === undefined) throw new Error('the cluster has no brokers');
@@ -146,6 +156,7 @@ export async function startStoredCluster(
     ask: async (request) => vedette.v1.MetricsResponse.create(await client.getMetrics(request, { deadlineMs: 5_000 })),
   });
 
+  const poll = isTimed ? untilWithoutRests : until;
   const query = (host: HostId) =>
     fetchJson<{ timestamps: number[] }>(
       `${cluster.url}/api/v1/hosts/${host}/metrics`,
@@ -169,7 +180,7 @@ export async function startStoredCluster(
       const querying = (async () => {
         for (let at = 0; !isOver; at = (at + 1) % count) {
           await query(hosts[at] as HostId);
-          await pause(200);
+          await pause(QUERY_ROUND_MS / count);
         }
       })();
       const ended = what().finally(() => {
@@ -205,7 +216,7 @@ export async function startStoredCluster(
             }
           };
           const left = HEALED_WITHIN_MS - (performance.now() - began);
-          await until(`Redis holds ${currentHost}`, hasAllRows, left).catch((error: Error) => {
+          await poll(`Redis holds ${currentHost}`, hasAllRows, left).catch((error: Error) => {
             throw new Error(`${error.message}: ${last}`);
           });
         }
