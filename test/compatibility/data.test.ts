@@ -18,7 +18,7 @@ import { acceptedDocumentsOf } from './stored/accepted.ts';
 import { assertRollups, assertSamples } from './stored/blocks.ts';
 import { BUCKET, serveBucket } from './stored/bucket.ts';
 import { causeDocumentsOf } from './stored/causes.ts';
-import { containerProblems } from './stored/containers.ts';
+import { containerProblems, startEngine } from './stored/containers.ts';
 import { onCallDocumentsOf } from './stored/on-call.ts';
 import { framesFrom } from './stored/rows.ts';
 import { pointsOf } from './stored/series.ts';
@@ -132,21 +132,32 @@ for (const [index, release] of RELEASES.entries()) {
       await assertWhole(broker).finally(() => broker.stop());
     });
 
-  /** The agents share one broker, because its start takes longer than their work. Each gets a fresh copy of the directory. */
-  async function assertAgentsGoOn(program: Program, broker: stage.Broker): Promise<void> {
-    const { queued, scraped, checked, agent, containers, results } = contents;
-    const directory = () => stage.unpack(file('agent.tar.gz'));
-    const rows = await stage.sendQueue(program, broker, directory(), queued.query);
-    assert.deepEqual(rowsIn(rows), rowsIn(queued.samples));
-    if (scraped !== undefined) assert.deepEqual(await stage.sendScrapes(program, broker, directory()), scraped);
-    if (checked !== undefined) assert.deepEqual(await stage.requestsOfChecks(program, broker, checked.length), checked);
-    if (agent !== undefined) {
-      assert.equal(stage.countersIn(directory()), agent.counters);
-      assert.deepEqual(await stage.rememberedServices(program, broker, directory()), agent.services);
+  async function assertAgentGoesOn(program: Program, broker: stage.Broker): Promise<void> {
+    const { queued, scraped, agent: remembered, containers } = contents;
+    const directory = stage.unpack(file('agent.tar.gz'));
+    if (remembered !== undefined) assert.equal(stage.countersIn(directory), remembered.counters);
+    const agent = stage.startQueued(program, broker, directory, await startEngine());
+    try {
+      assert.deepEqual(rowsIn(await stage.sentRows(agent, broker, queued.query)), rowsIn(queued.samples));
+      if (scraped !== undefined) assert.deepEqual(await stage.sentScrapes(agent, broker), scraped);
+      if (remembered !== undefined)
+        assert.deepEqual(await stage.rememberedServices(agent, broker), remembered.services);
+      if (containers !== undefined) assert.deepEqual(await containerProblems(agent, broker), containers);
+    } finally {
+      await agent.stop();
     }
-    if (containers !== undefined) assert.deepEqual(await containerProblems(program, broker, directory()), containers);
-    if (results !== undefined)
-      assert.deepEqual(await stage.sendResults(program, broker, stage.unpack(file('checker.tar.gz'))), results);
+  }
+
+  async function assertCheckerGoesOn(program: Program, broker: stage.Broker): Promise<void> {
+    const { checked, results } = contents;
+    if (checked === undefined) return;
+    const checker = stage.startChecker(program, broker, results && stage.unpack(file('checker.tar.gz')));
+    try {
+      assert.deepEqual(await stage.requestsOfChecks(checker, checked.length), checked);
+      if (results !== undefined) assert.deepEqual(await stage.sentResults(checker, broker), results);
+    } finally {
+      await checker.stop();
+    }
   }
 
   test(`a backup of ${release} is restored, and agents send it what ${release} has queued and remembered`, async () => {
@@ -154,7 +165,8 @@ for (const [index, release] of RELEASES.entries()) {
     const broker = await stage.restoreBroker(program, stage.unpack(file('backup.tar.gz')));
     try {
       await assertWhole(broker);
-      await assertAgentsGoOn(program, broker);
+      await assertAgentGoesOn(program, broker);
+      await assertCheckerGoesOn(program, broker);
     } finally {
       await broker.stop();
     }

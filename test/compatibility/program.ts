@@ -1,5 +1,6 @@
 // Runs a built checkout of vedette from outside: this one in tests, and that of a release when it is recorded.
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { type ChildProcess, execFile, fork, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -71,11 +72,26 @@ export function start({ checkout, env }: Program, ...args: string[]): Server {
   };
 }
 
-/** Runs commands one after another. They share a process, because loading the program for each would take ten times as long. */
-export async function runAll({ checkout, env }: Program, commands: readonly (readonly string[])[]): Promise<Outcome[]> {
-  const args = [join(HERE, 'run-commands.mjs'), checkout, JSON.stringify(commands)];
-  const { stdout } = await promisify(execFile)(process.execPath, args, { env: { ...process.env, ...env } });
-  return JSON.parse(stdout) as Outcome[];
+export interface Shell {
+  /** Runs commands one after another. */
+  runAll(commands: readonly (readonly string[])[]): Promise<Outcome[]>;
+  close(): void;
+}
+
+/** Its commands share a process, because loading the program for each would take ten times as long. */
+export function openShell({ checkout, env }: Program): Shell {
+  const child = fork(join(HERE, 'run-commands.mjs'), [checkout], { env: { ...process.env, ...env }, execArgv: [] });
+  running.add(child);
+  const ended = new AbortController();
+  child.once('exit', (code) => ended.abort(new Error(`the process of the commands has ended with ${code}`)));
+  return {
+    async runAll(commands) {
+      child.send(commands);
+      const [outcomes] = await once(child, 'message', { signal: ended.signal });
+      return outcomes as Outcome[];
+    },
+    close: () => void child.kill('SIGKILL'),
+  };
 }
 
 /** Runs one command in a process of its own. Rejects if it fails. */

@@ -337,23 +337,27 @@ for (const path of [
 ])
   points[path] = await series.pointsOf(broker.origin, path, NOW);
 assert.deepEqual(points[ALL], series.expectedPoints(writtenSeries, NOW - 11 * DAY, NOW));
-const checked = await stage.requestsOfChecks(program, broker, 4);
+const firstChecker = stage.startChecker(program, broker);
+const checked = await stage.requestsOfChecks(firstChecker, 4);
+await firstChecker.stop();
 await broker.stop();
 
 const restored = await stage.restoreBroker(program, stage.unpack(pack('backup')));
 const query = `start=${NOW - HOUR}&end=${NOW - 1}`;
-const queued = { query, samples: await stage.sendQueue(program, restored, stage.unpack(pack('agent')), query) };
-const scraped = await stage.sendScrapes(program, restored, stage.unpack(join(folder, 'agent.tar.gz')));
+const unpacked = stage.unpack(pack('agent'));
+const counters = stage.countersIn(unpacked);
+assert.notEqual(counters, '[]');
+const resumedAgent = stage.startQueued(program, restored, unpacked, await startEngine());
+const queued = { query, samples: await stage.sentRows(resumedAgent, restored, query) };
+const scraped = await stage.sentScrapes(resumedAgent, restored);
 assert.match(Object.keys(scraped).join(), /jobs_total/);
-const unpacked = stage.unpack(join(folder, 'agent.tar.gz'));
-const agent = {
-  counters: stage.countersIn(unpacked),
-  services: await stage.rememberedServices(program, restored, unpacked),
-};
-const containers = await containerProblems(program, restored, stage.unpack(join(folder, 'agent.tar.gz')));
-assert.notEqual(agent.counters, '[]');
-const results = await stage.sendResults(program, restored, stage.unpack(pack('checker')));
+const agent = { counters, services: await stage.rememberedServices(resumedAgent, restored) };
+const containers = await containerProblems(resumedAgent, restored);
+await resumedAgent.stop();
+const resumedChecker = stage.startChecker(program, restored, stage.unpack(pack('checker')));
+const results = await stage.sentResults(resumedChecker, restored);
 assert.match(Object.keys(results).join(), /queued/);
+await resumedChecker.stop();
 await restored.stop();
 
 const recording = stage.digestOf(await stage.openRecording(program, recordingFile));

@@ -1,7 +1,8 @@
 // Reports rows and makes other calls over gRPC, as a program with only the proto files does.
 import { join } from 'node:path';
 import { credentials, makeGenericClientConstructor, type ServiceDefinition } from '@grpc/grpc-js';
-import { loadSync } from '@grpc/proto-loader';
+import { loadSync, type PackageDefinition } from '@grpc/proto-loader';
+import { cached } from '../../src/core/base/cached.ts';
 import { THIS_CHECKOUT } from './program.ts';
 
 export interface Frame {
@@ -24,9 +25,12 @@ const METHODS = {
   AnnounceChange: ['host-changes.proto', 'HostChangeService'],
 } as const;
 
+const definitions = new Map<string, PackageDefinition>();
+
 function open(address: string, method: keyof typeof METHODS) {
   const [file, name] = METHODS[method];
-  const definition = loadSync(join(THIS_CHECKOUT, 'proto/vedette/v1', file), { longs: Number });
+  const load = () => loadSync(join(THIS_CHECKOUT, 'proto/vedette/v1', file), { longs: Number });
+  const definition = cached(definitions, file, load);
   const service = definition[`vedette.v1.${name}`] as ServiceDefinition;
   const client = new (makeGenericClientConstructor(service, ''))(address, credentials.createInsecure());
   return { client, ...(service[method] as ServiceDefinition[string]) };

@@ -1,15 +1,13 @@
-// Runs several commands of a checkout in this process, and prints the exit code and the output of each as JSON.
+// Runs commands of a checkout in this process. Each message lists some, and its answer has the exit code and the output of each.
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
-const [node, , checkout, commands] = process.argv;
+const [node, , checkout] = process.argv;
 const main = pathToFileURL(join(checkout, 'dist/src/cli/main.js'));
-const exit = process.exit.bind(process);
-const print = process.stdout.write.bind(process.stdout);
 process.setMaxListeners(0);
+let runs = 0;
 
-const outcomes = [];
-for (const args of JSON.parse(commands)) {
+async function run(args) {
   const output = { stdout: '', stderr: '' };
   for (const name of ['stdout', 'stderr']) {
     process[name].setMaxListeners(0);
@@ -23,8 +21,14 @@ for (const args of JSON.parse(commands)) {
   const code = await new Promise((resolve, reject) => {
     process.exit = resolve;
     // With another query, Node.js evaluates the entry point again, but not the modules that it imports.
-    import(`${main}?${outcomes.length}`).catch(reject);
+    import(`${main}?${runs++}`).catch(reject);
   });
-  outcomes.push({ code, ...output });
+  return { code, ...output };
 }
-print(JSON.stringify(outcomes), () => exit(0));
+
+process.on('disconnect', process.exit.bind(process));
+process.on('message', async (commands) => {
+  const outcomes = [];
+  for (const args of commands) outcomes.push(await run(args));
+  process.send(outcomes);
+});

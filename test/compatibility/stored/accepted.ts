@@ -11,16 +11,25 @@ async function timeAt({ origin }: Server): Promise<number> {
   return Math.floor(data.result[0] * 1000);
 }
 
-/** Lets a unit log a new kind of failure. @returns the id of its alert, which can be accepted. */
-export async function logFailure(broker: Server, hostId: string): Promise<string> {
+/** Reports that a unit of each of these hosts logs a new kind of failure now. */
+export async function reportFailures(broker: Server, hostIds: readonly string[]): Promise<void> {
   const unit = { 'systemd.unit.name': 'importer.service' };
   const columns = [
     { metric: 'log.failing', labels: unit, values: [1] },
     { metric: 'log.failing.part', labels: { ...unit, part: 'duplicate', what: 'duplicate key' }, values: [20] },
   ];
+  const timestampsMs = [Math.floor((await timeAt(broker)) / 1000) * 1000];
+  await report(
+    broker.grpc,
+    hostIds.map((hostId) => ({ hostId, timestampsMs, columns })),
+  );
+}
+
+/** Reports the failure until it has an alert. @returns the id of that alert, which can be accepted. */
+export async function logFailure(broker: Server, hostId: string): Promise<string> {
   let id: string | undefined;
   await broker.until('the failure has an alert', async () => {
-    await report(broker.grpc, [{ hostId, timestampsMs: [Math.floor((await timeAt(broker)) / 1000) * 1000], columns }]);
+    await reportFailures(broker, [hostId]);
     const { alerts } = await json<{ alerts: { id: string; host: string; rule: string }[] }>(`${broker.api}/alerts`);
     id = alerts.find(({ host, rule }) => host === hostId && rule === 'logs-failures')?.id;
     return id !== undefined;

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { tempDirectory } from '../../support/temp.ts';
-import { type Program, start } from '../program.ts';
+import type { Server } from '../program.ts';
 import { type Broker, DAY, HOUR, MINUTE, NOW, samplesOf } from './stage.ts';
 
 const ID = 'c'.repeat(64);
@@ -28,14 +28,12 @@ export async function startEngine(): Promise<Record<string, string>> {
   return { DOCKER_HOST: `unix://${socket}`, VEDETTE_CONTAINERS: 'on', FIXTURE_PROC: '1' };
 }
 
-/** Starts an agent, and returns the problems of containers that it reports. An old failure is one only if the agent remembers it. */
-export async function containerProblems(program: Program, broker: Broker, data: string): Promise<string[]> {
-  const env = { ...program.env, ...(await startEngine()) };
-  const agent = start({ ...program, env }, 'agent', '--host-id', 'queued', '--data', data, '--brokers', broker.grpc);
+/** Returns the problems of containers that an agent reports. An old failure is one only if the agent remembers it. */
+export async function containerProblems(agent: Server, broker: Broker): Promise<string[]> {
   const read = async () => {
     const samples = await samplesOf(broker, 'queued', `metrics=container.problem&start=${NOW}&end=${NOW + HOUR}`);
     return Object.keys(samples).filter((name) => samples[name]?.endsWith(' 1'));
   };
-  await agent.until('it reports a problem', async () => (await read()).length > 0).finally(() => agent.stop());
+  await agent.until('it reports a problem', async () => (await read()).length > 0);
   return (await read()).map((name) => name.match(/"container\.(?:name|problem)","\w+"/g)?.join() ?? name);
 }

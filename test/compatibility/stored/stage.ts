@@ -195,11 +195,8 @@ export async function pathOfReceiver({ api }: Broker): Promise<string | undefine
 }
 
 /** Answers hide the secrets of a check. An agent that runs it shows them. */
-export async function requestsOfChecks(program: Program, { grpc }: Broker, count: number): Promise<string[]> {
-  checked.clear();
-  const flags = ['--host-id', 'checker', '--label', 'runs=checks', '--run-checks', '--brokers', grpc];
-  const agent = start(program, 'agent', ...flags, '--data', tempDirectory('checker'));
-  await agent.until('it has run the checks', () => checked.size >= count).finally(() => agent.stop());
+export async function requestsOfChecks(checker: Server, count: number): Promise<string[]> {
+  await checker.until('it has run the checks', () => checked.size >= count);
   return [...checked].sort();
 }
 
@@ -256,56 +253,53 @@ export interface Contents {
   readonly verdict: string[];
 }
 
-/** Starts an agent on a queue, and returns the samples that reach the broker. */
-export async function sendQueue(
-  program: Program,
-  broker: Broker,
-  data: string,
-  query: string,
-): Promise<Record<string, string>> {
-  const agent = start(program, 'agent', '--host-id', 'queued', '--data', data, '--brokers', broker.grpc);
-  // Rows are sent in order, so a new one comes after the whole queue.
-  const hasNewRow = async () =>
-    Object.values(await samplesOf(broker, 'queued', `start=${NOW}&end=${NOW + HOUR}`)).some(Boolean);
-  await agent.until('it sends a new row', hasNewRow).finally(() => agent.stop());
-  const samples = Object.entries(await samplesOf(broker, 'queued', query));
-  return Object.fromEntries(samples.filter(([, values]) => values !== ''));
+/** With `all`, an agent would connect to the servers of this machine. */
+function startAgent({ checkout, env }: Program, { grpc }: Broker, data: string, ...flags: string[]): Server {
+  const program = { checkout, env: { ...env, VEDETTE_WATCH: 'basic' } };
+  return start(program, 'agent', '--data', data, '--brokers', grpc, ...flags);
 }
 
-/** Starts an agent on a queue of scrapes, and returns the samples that reach the broker. */
-export async function sendScrapes(program: Program, { grpc, origin }: Broker, data: string): Promise<Points> {
+/** Starts the agent of the host `queued` on its directory. @param engine the variables from `startEngine`. With them, it finds no service. */
+export function startQueued(program: Program, broker: Broker, data: string, engine: Record<string, string>): Server {
   const scrape = ['--scrape', 'app=http://127.0.0.1:1/metrics', '--scrape-interval', '1s'];
-  const agent = start(program, 'agent', '--host-id', 'queued', '--data', data, '--brokers', grpc, ...scrape);
-  const hourUntil = (timeMs: number) =>
-    pointsOf(origin, `query?query={instance="queued",job="app"}[1h]&time=${timeMs / 1000}`, NOW);
-  // Scrapes are sent in order, so a new one comes after the whole queue.
-  const hasNewScrape = async () => Object.keys(await hourUntil(NOW + HOUR)).length > 0;
-  await agent.until('it sends a new scrape', hasNewScrape).finally(() => agent.stop());
-  return hourUntil(NOW - 1);
+  const flags = ['--host-id', 'queued', '--services', 'auto', '--programs', 'off', ...scrape];
+  return startAgent({ ...program, env: { ...program.env, ...engine } }, broker, data, ...flags);
 }
 
 export const CHECKER = ['--host-id', 'prober', '--label', 'runs=checks', '--run-checks', '--programs', 'off'];
 
-/** Starts an agent on a queue of the results of checks, and returns the samples that reach the broker. */
-export async function sendResults(program: Program, { grpc, origin }: Broker, data: string): Promise<Points> {
-  const agent = start(program, 'agent', ...CHECKER, '--data', data, '--brokers', grpc);
-  const hourUntil = (timeMs: number) =>
-    pointsOf(origin, `query?query=check_up{instance="prober"}[1h]&time=${timeMs / 1000}`, NOW);
-  // Results are sent in order, so a new one comes after the whole queue.
-  const hasNewResult = async () => Object.keys(await hourUntil(NOW + HOUR)).length > 0;
-  await agent.until('it sends a new result', hasNewResult).finally(() => agent.stop());
+export function startChecker(program: Program, broker: Broker, data = tempDirectory('checker')): Server {
+  checked.clear();
+  return startAgent(program, broker, data, ...CHECKER);
+}
+
+/** Returns the samples of an agent's queue that reach the broker. */
+export async function sentRows(agent: Server, broker: Broker, query: string): Promise<Record<string, string>> {
+  // Rows are sent in order, so a new one comes after the whole queue. Scrapes have another queue, so their samples must not count.
+  const newRows = `metrics=system.memory.*&start=${NOW}&end=${NOW + HOUR}`;
+  const hasNewRow = async () => Object.values(await samplesOf(broker, 'queued', newRows)).some(Boolean);
+  await agent.until('it sends a new row', hasNewRow);
+  const samples = Object.entries(await samplesOf(broker, 'queued', query));
+  return Object.fromEntries(samples.filter(([, values]) => values !== ''));
+}
+
+/** Returns the samples of these series that an agent had queued. They are sent in order, so a new one comes after the whole queue. */
+async function sentSeries(agent: Server, { origin }: Broker, selector: string): Promise<Points> {
+  const hourUntil = (timeMs: number) => pointsOf(origin, `query?query=${selector}[1h]&time=${timeMs / 1000}`, NOW);
+  const hasNewSample = async () => Object.keys(await hourUntil(NOW + HOUR)).length > 0;
+  await agent.until(`it sends a new sample of ${selector}`, hasNewSample);
   return hourUntil(NOW - 1);
 }
 
-/** Starts an agent that finds no service, and returns the first value of each series that says whether a remembered one is up. */
-export async function rememberedServices(program: Program, { grpc, origin }: Broker, data: string) {
-  const blind = { ...program, env: { ...program.env, FIXTURE_PROC: '1' } };
-  const flags = ['--services', 'auto', '--scrape-interval', '1s', '--programs', 'off'];
-  const agent = start(blind, 'agent', '--host-id', 'queued', '--data', data, '--brokers', grpc, ...flags);
+export const sentScrapes = (agent: Server, broker: Broker) =>
+  sentSeries(agent, broker, '{instance="queued",job="app"}');
+export const sentResults = (checker: Server, broker: Broker) =>
+  sentSeries(checker, broker, 'check_up{instance="prober"}');
+
+/** Returns the first value of each series that says whether a remembered service is up. */
+export async function rememberedServices(agent: Server, { origin }: Broker) {
   const read = () => pointsOf(origin, `query?query=nginx_up[1h]&time=${(NOW + HOUR) / 1000}`, NOW);
-  await agent
-    .until('it reports the service', async () => Object.keys(await read()).length > 0)
-    .finally(() => agent.stop());
+  await agent.until('it reports the service', async () => Object.keys(await read()).length > 0);
   return Object.fromEntries(
     Object.entries(await read()).map(([name, points]) => [name, points.split(/[ ,]/)[1] ?? '']),
   );

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import protobuf from 'protobufjs';
-import { json, type Program, runAll } from '../program.ts';
+import { json, type Program, type Shell } from '../program.ts';
 import type { Names } from './names.ts';
 
 const matches = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map(([, name = '']) => name);
@@ -13,9 +13,9 @@ const INTERNAL = ['engine-relay', 'count-logs', 'read-disks'];
 /** The first word of a line in a list, unless that line is an example. */
 const LISTED = /^ {2}(?!vedette |sudo )([a-z][a-z-]*) /gm;
 
-export async function surveyCommands(program: Program, names: Names): Promise<void> {
+export async function surveyCommands(shell: Shell, names: Names): Promise<void> {
   const calls = [['--help'], ['--version'], ...INTERNAL.map((name) => [name, '--help'])];
-  const [overview, version, ...internal] = await runAll(program, calls);
+  const [overview, version, ...internal] = await shell.runAll(calls);
   if (version?.code === 0) names.add('vedette', ['--version']);
   const commands = [
     ...matches(overview?.stdout ?? '', LISTED),
@@ -27,10 +27,7 @@ export async function surveyCommands(program: Program, names: Names): Promise<vo
     ...['agent', 'broker', 'dashboard', 'server', 'backup'].map((word) => `install ${word}`),
     ...['check', 'import', 'serve', 'compare', 'mend'].map((word) => `prometheus ${word}`),
   ];
-  const helps = await runAll(
-    program,
-    all.map((command) => [...command.split(' '), '--help']),
-  );
+  const helps = await shell.runAll(all.map((command) => [...command.split(' '), '--help']));
   helps.forEach(({ stdout }, at) => {
     const words = matches(stdout, /^(?:Usage:| {6}) vedette \S+ (.*)\[flags\]$/gm).join('|');
     const flags = [...stdout.matchAll(/^ {2}(--[a-z-]+)( \S)?.*?( \(required\))?$/gm)];

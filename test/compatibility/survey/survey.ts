@@ -8,9 +8,9 @@ import { freePortBase } from '../../../scenarios/engine/live/ports.ts';
 import { startRedis } from '../../../scenarios/engine/live/redis-server.ts';
 import { GRAFANA_DASHBOARD } from '../../support/grafana-dashboards.ts';
 import { tempDirectory } from '../../support/temp.ts';
-import { json, type Program, runAll, type Server, start } from '../program.ts';
+import { json, openShell, type Program, type Server, type Shell, start } from '../program.ts';
 import { report } from '../report.ts';
-import { surveyAcceptances } from './acceptance-routes.ts';
+import { keepFailing, surveyAcceptances } from './acceptance-routes.ts';
 import { surveyClient } from './client.ts';
 import {
   surveyCommands,
@@ -45,6 +45,18 @@ const CHANGES = [
   services.surveyMeaning,
 ];
 
+/** Stands for a receiver of alerts, for the target of remote write, and for an exporter. */
+async function startReceiver(port: number, names: Names) {
+  const receiver = createServer((request, response) => {
+    void text(request).then((body) => {
+      if (request.url === '/alerts') names.add('webhook', fieldsOf(JSON.parse(body)));
+      response.end(request.url === '/metrics' ? 'orders_total 1\n' : '{}');
+    });
+  }).listen(port, '127.0.0.1');
+  await once(receiver, 'listening');
+  return receiver;
+}
+
 export async function survey(checkout: string): Promise<Names> {
   const names = new Names();
   const program: Program = { checkout };
@@ -53,19 +65,14 @@ export async function survey(checkout: string): Promise<Names> {
   const address = (offset: number) => `127.0.0.1:${base + offset}`;
   const [agent = '', broker = '', dashboard = '', webhook = ''] = [8, 9, 20, 21].map((at) => `http://${address(at)}`);
 
-  // Stands for a receiver of alerts, for the target of remote write, and for an exporter.
-  const receiver = createServer((request, response) => {
-    void text(request).then((body) => {
-      if (request.url === '/alerts') names.add('webhook', fieldsOf(JSON.parse(body)));
-      response.end(request.url === '/metrics' ? 'orders_total 1\n' : '{}');
-    });
-  }).listen(base + 21, '127.0.0.1');
-  await once(receiver, 'listening');
+  const receiver = await startReceiver(base + 21, names);
   const redis = await startRedis();
   const scrape = { VEDETTE_SCRAPE: `app=${webhook}/metrics`, VEDETTE_SCRAPE_INTERVAL: '1s' };
   const host = { VEDETTE_HOST_ID: HOST, VEDETTE_LABEL: 'region=eu', VEDETTE_CONTAINERS: 'off' };
+  // With `all`, the agent would connect to the servers of this machine.
+  const watch = { VEDETTE_WATCH: 'basic' };
   const up = start(
-    { checkout, env: { ...host, ...scrape, ...onCall.journalIn(work) } },
+    { checkout, env: { ...host, ...watch, ...scrape, ...onCall.journalIn(work) } },
     ...['up', '--brokers', '2', '--replicas', '2', '--shards', '1', '--zones', 'a,b', '--data', join(work, 'data')],
     ...['--grpc-base', `${base}`, '--http-base', `${base + 8}`, '--dashboard', address(20), '--quic', `${base + 22}`],
     ...['--storage', redis.url, '--remote-write', `${webhook}/write`, '--allow-faults'],
@@ -74,9 +81,10 @@ export async function survey(checkout: string): Promise<Names> {
     broker: routes.caller('broker', broker, names),
     dashboard: routes.caller('dashboard', dashboard, names),
   };
-  const client: Program = { checkout, env: { VEDETTE_BROKERS: address(1) } };
+  const client = openShell({ checkout, env: { VEDETTE_BROKERS: address(1) } });
+  let failing: NodeJS.Timeout | undefined;
   try {
-    await surveyCommands(program, names);
+    await surveyCommands(client, names);
     surveyProtos(program, names);
     surveyScenarioFields(program, names);
     await surveyDeclaredMetrics(program, names);
@@ -84,6 +92,7 @@ export async function survey(checkout: string): Promise<Names> {
     await up.until('it is ready', (output) => output.includes('vedette ready'));
     await up.until('the agent reports', async () => (await routes.seriesNames(broker, HOST, METRIC)).length > 0);
     await up.until('the host has its job', () => hasJob(broker));
+    failing = keepFailing(up, address(1), broker);
     const webSocket = await surveyWebSocket(dashboard, names);
     await json(`${broker}/api/v1/alerts/receivers/ops`, 'PUT', { url: `${webhook}/alerts`, dashboard });
     for (const name of ['stays', 'ends']) await json(`${broker}/api/v1/alerts/rules/${name}`, 'PUT', FIRING);
@@ -131,16 +140,20 @@ export async function survey(checkout: string): Promise<Names> {
     });
 
     await surveyAcceptances(up, address(1), broker, calls, (commands) => surveyJsonOutput(client, names, commands));
+    clearInterval(failing);
     await surveyAdministration(calls, address);
     await surveyJsonOutput(client, names, memberCommands(address(5)));
     await calls.dashboard('POST /login', new URLSearchParams({ token: '' }));
+    await up.stop();
+    await surveyJsonOutput(client, names, { 'cluster recover': ['--data', join(work, 'backup'), '--id', 'broker-1'] });
   } finally {
+    clearInterval(failing);
+    client.close();
     await up.stop();
     await redis.stop();
     receiver.close();
     receiver.closeAllConnections();
   }
-  await surveyJsonOutput(program, names, { 'cluster recover': ['--data', join(work, 'backup'), '--id', 'broker-1'] });
   return names;
 }
 
@@ -308,9 +321,8 @@ async function clientCommands(work: string, broker: string): Promise<Commands> {
   };
 }
 
-async function surveyJsonOutput(program: Program, names: Names, commands: Commands): Promise<void> {
-  const outcomes = await runAll(
-    program,
+async function surveyJsonOutput(shell: Shell, names: Names, commands: Commands): Promise<void> {
+  const outcomes = await shell.runAll(
     Object.entries(commands).map(([command, args]) => [...command.replace(/ #.*/, '').split(' '), ...args, '--json']),
   );
   Object.keys(commands).forEach((command, at) => {
