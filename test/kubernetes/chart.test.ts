@@ -19,7 +19,7 @@ import { openCertificates } from '../../src/actors/transports/certificates.ts';
 import { startKubernetes } from '../support/kubernetes.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
-import { startVedette, type VedetteProcess } from '../support/vedette-process.ts';
+import { basicAgentEnv, startVedette, type VedetteProcess } from '../support/vedette-process.ts';
 
 type Texts = Record<string, string>;
 interface Container {
@@ -40,6 +40,14 @@ interface Resource {
 
 const CHART = 'deploy/helm/vedette';
 const WAIT_MS = 90_000;
+const API_OF: Texts = {
+  configmap: '/api/v1',
+  secret: '/api/v1',
+  daemonset: '/apis/apps/v1',
+  deployment: '/apis/apps/v1',
+  statefulset: '/apis/apps/v1',
+  job: '/apis/batch/v1',
+};
 const cluster = await startKubernetes({ controllers: true });
 const base = await freePortBase(2);
 const brokerAddress = `127.0.0.1:${base + 1}`;
@@ -62,11 +70,17 @@ const valuesFile = (values: object) => join(writeFiles({ 'values.json': JSON.str
 /** The release `vedette` in a namespace. */
 function releaseIn(namespace: string) {
   const kubectl = (...words: string[]) => cluster.kubectl('-n', namespace, ...words);
-  const get = async (what: string) => JSON.parse(await kubectl('get', what, '-o', 'json')) as Resource;
+  /** @param what such as `secret/vedette-admin`. */
+  async function get(what: string): Promise<Resource> {
+    const [kind = '', name] = what.split('/');
+    return JSON.parse(await cluster.read(`${API_OF[kind]}/namespaces/${namespace}/${kind}s/${name}`)) as Resource;
+  }
   const field = (what: string, path: string) => kubectl('get', what, '-o', `jsonpath=${path}`);
   const podOf = async (what: string) => (await get(what)).spec.template.spec;
   const setupJob = async () =>
-    (await kubectl('get', 'job', '-l', 'app.kubernetes.io/component=setup', '-o', 'name')).trim();
+    (await kubectl('get', 'job', '-l', 'app.kubernetes.io/component=setup', '-o', 'name'))
+      .trim()
+      .replace('.batch/', '/');
   return {
     ...{ kubectl, get, field, podOf, setupJob },
     /** No hook would ever end. */
@@ -337,7 +351,7 @@ async function kubeconfigOf(account: string): Promise<string> {
 /** Runs the program with the token and the authority of a secret of the release, until the test ends. */
 async function startWith(secret: string, words: readonly string[], more: Texts): Promise<void> {
   const certs = writeFiles(await main.secret(secret));
-  const env = { ...process.env, VEDETTE_BROKERS: brokerAddress, VEDETTE_CERTS: certs, ...more };
+  const env = { ...basicAgentEnv(), VEDETTE_BROKERS: brokerAddress, VEDETTE_CERTS: certs, ...more };
   const own = words.map((word) => word.replace('/certs/', `${certs}/`));
   children.push(spawn(process.execPath, ['bin/vedette.mjs', ...own], { env, stdio: 'ignore' }));
 }

@@ -1,7 +1,7 @@
 // level: slow
 // needs: kubernetes
 // watchdog: 400s
-// Real agents with the usual jobs for Kubernetes and with --kubernetes-node, real brokers, and a real API server. The kubelet and the pod are
+// Real agents with the usual jobs for Kubernetes and with --kubernetes-node, a real broker, and a real API server. The kubelet and the pod are
 // servers of this test.
 import { strict as assert } from 'node:assert';
 import { once } from 'node:events';
@@ -19,7 +19,10 @@ import { startVedette } from '../support/vedette-process.ts';
 
 const WAIT_MS = 90_000;
 const directory = tempDirectory('leaving');
-const [kubernetes, cluster] = await Promise.all([startKubernetes(), startCluster()]);
+const [kubernetes, cluster] = await Promise.all([
+  startKubernetes(),
+  startCluster(['--brokers', '1', '--shards', '1', '--programs', 'off']),
+]);
 process.env['KUBECONFIG'] = kubernetes.kubeconfig;
 
 async function portOf(server: Server): Promise<number> {
@@ -98,7 +101,7 @@ await kubernetes.kubectl('patch', 'pod', 'web', '--subresource=status', '-p', '{
 const agents = ['n1', 'n2'].map((name) => {
   process.env['NODE_NAME'] = name;
   return startVedette(
-    ...['agent', '--brokers', cluster.brokers.join(), '--data', `${directory}/${name}`, '--host-id', name],
+    ...['agent', '--brokers', cluster.brokers[0] ?? '', '--data', `${directory}/${name}`, '--host-id', name],
     ...['--kubernetes-node', name, '--scrape-config', `${directory}/prometheus.yml`, '--programs', 'off'],
   );
 });

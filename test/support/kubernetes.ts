@@ -3,13 +3,28 @@ import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_pro
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
+import type { IncomingMessage } from 'node:http';
 import { get } from 'node:https';
 import { join, resolve } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { tempDirectory } from './temp.ts';
 import { until } from './until.ts';
 
 const START_MS = 120_000;
+/** These programs need little memory, so they may collect garbage less often. */
+const GO_ENV = { ...process.env, GOGC: '400' };
+/** Each further controller would watch its own kinds of objects. That of the nodes would declare them dead, because no kubelet reports. */
+const CONTROLLERS = [
+  'daemonset',
+  'deployment',
+  'disruption',
+  'job',
+  'replicaset',
+  'serviceaccount',
+  'serviceaccount-token',
+  'statefulset',
+];
 
 export interface Kubernetes {
   /** Such as `https://127.0.0.1:20001`. */
@@ -22,6 +37,8 @@ export interface Kubernetes {
   /** Resolves with the output. Rejects with the messages of kubectl if it fails. */
   kubectl(...words: string[]): Promise<string>;
   helm(...words: string[]): Promise<string>;
+  /** Reads an object without starting a process. Rejects with the answer unless its status is 200. */
+  read(path: string): Promise<string>;
   /** Creates or changes objects. */
   apply(...objects: object[]): Promise<string>;
   /** Kills the API server, runs `meanwhile`, and starts it again at the same address. */
@@ -30,7 +47,7 @@ export interface Kubernetes {
 }
 
 export interface KubernetesOptions {
-  /** Runs kube-controller-manager too, which makes pods for workloads, endpoint slices and default service accounts. */
+  /** Runs kube-controller-manager too, which makes pods for workloads, and default service accounts. */
   readonly controllers?: boolean;
   /** More flags for kube-apiserver. */
   readonly apiServerFlags?: readonly string[];
@@ -51,7 +68,7 @@ async function kill(child: ChildProcess): Promise<void> {
 }
 
 async function startServer(name: string, flags: readonly string[], isReady: () => Promise<boolean>) {
-  const child = spawn(kubernetesProgram(name), flags, { stdio: ['ignore', 'ignore', 'pipe'] });
+  const child = spawn(kubernetesProgram(name), flags, { env: GO_ENV, stdio: ['ignore', 'ignore', 'pipe'] });
   running.add(child);
   child.on('exit', () => running.delete(child));
   let log = '';
@@ -85,6 +102,14 @@ function writeCredentials(directory: string, url: string) {
   return { caFile, keyFile, tokenFile, kubeconfig, token };
 }
 
+async function readAt(url: string, caFile: string, token: string): Promise<string> {
+  const request = get(url, { ca: readFileSync(caFile), headers: { authorization: `Bearer ${token}` }, agent: false });
+  const [response] = (await once(request, 'response')) as [IncomingMessage];
+  const body = await text(response);
+  if (response.statusCode !== 200) throw new Error(`${url}: ${response.statusCode} ${body}`);
+  return body;
+}
+
 export async function startKubernetes(options: KubernetesOptions = {}): Promise<Kubernetes> {
   const directory = tempDirectory('kubernetes');
   const base = await freePortBase(3);
@@ -92,7 +117,7 @@ export async function startKubernetes(options: KubernetesOptions = {}): Promise<
   const [etcdUrl, peerUrl] = [`http://127.0.0.1:${base + 2}`, `http://127.0.0.1:${base + 3}`];
   const { caFile, keyFile, tokenFile, kubeconfig, token } = writeCredentials(directory, url);
 
-  const env = { ...process.env, HOME: directory, KUBECONFIG: kubeconfig };
+  const env = { ...GO_ENV, HOME: directory, KUBECONFIG: kubeconfig };
   const run = (name: string, words: readonly string[], input = '') =>
     new Promise<string>((done, fail) => {
       const child = execFile(kubernetesProgram(name), words, { env, maxBuffer: 2 ** 28 }, (error, stdout, stderr) =>
@@ -101,11 +126,8 @@ export async function startKubernetes(options: KubernetesOptions = {}): Promise<
       // The program may end without reading its input.
       child.stdin?.on('error', () => {}).end(input);
     });
-  const answers = (path: string) => () =>
-    new Promise<boolean>((done, fail) => {
-      const settings = { ca: readFileSync(caFile), headers: { authorization: `Bearer ${token}` }, agent: false };
-      get(url + path, settings, (response) => done(response.resume().statusCode === 200)).on('error', fail);
-    });
+  const read = (path: string) => readAt(url + path, caFile, token);
+  const answers = (path: string) => () => read(path).then(() => true);
 
   const etcdFlags = [
     `--data-dir=${join(directory, 'etcd')}`,
@@ -143,8 +165,7 @@ export async function startKubernetes(options: KubernetesOptions = {}): Promise<
     `--root-ca-file=${caFile}`,
     `--service-account-private-key-file=${keyFile}`,
     `--flex-volume-plugin-dir=${join(directory, 'flex')}`,
-    // No kubelet reports, so this controller would declare every node dead.
-    '--controllers=*,-node-lifecycle-controller',
+    `--controllers=${CONTROLLERS.map((name) => `${name}-controller`).join()}`,
   ];
 
   const others = [await startServer('etcd', etcdFlags, async () => (await fetch(`${etcdUrl}/health`)).ok)];
@@ -161,6 +182,7 @@ export async function startKubernetes(options: KubernetesOptions = {}): Promise<
     kubeconfig,
     kubectl: (...words) => run('kubectl', words),
     helm: (...words) => run('helm', words),
+    read,
     apply: (...items) =>
       run('kubectl', ['apply', '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items })),
     async restartApiServer(meanwhile) {
