@@ -3,8 +3,8 @@
 //   FIXTURE_OFFSET_MS   is added to the clock
 //   FIXTURE_WEBHOOK     the port on the loopback that stands for receiver.invalid, and for the port of the checks
 //   FIXTURE_HTTP        the port on the loopback that stands for the HTTP address of broker.invalid, which commands ask
-//   FIXTURE_PROC        hides mounts, devices, sensors, containers and listeners from an agent, so that their names get into no fixture.
-//                       The id of the boot comes from the file `boot-id`
+//   FIXTURE_PROC        hides mounts, devices, sensors, containers, listeners and the names of processes from an agent. So they get
+//                       into no fixture, and the agent finds no server of this machine. The id of the boot comes from the file `boot-id`
 //   FIXTURE_READS       a directory. The program prints the name of each file that it reads there, and counts no logs
 import dns from 'node:dns/promises';
 import fs from 'node:fs';
@@ -34,7 +34,7 @@ Socket.prototype.connect = function (...args) {
 };
 
 if (process.env.FIXTURE_PROC !== undefined) {
-  const isHidden = (path) => /^\/(?:sys|run)\/|^\/proc\/.*(?:mount|diskstats|net\/)/.test(String(path));
+  const isHidden = (path) => /^\/(?:sys|run)\/|^\/proc\/.*(?:mount|diskstats|net\/|\/comm$)/.test(String(path));
   const standIn = (path) => (path === '/proc/sys/kernel/random/boot_id' ? new URL('boot-id', import.meta.url) : path);
   for (const [owner, name] of [
     [fs, 'readFileSync'],
