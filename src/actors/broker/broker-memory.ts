@@ -3,6 +3,7 @@ import type { Stops } from '../../streams/stops.ts';
 import { ageMemory, type AgePorts } from '../cluster/shard/age-memory.ts';
 import { type SharedMemory, type SharedMemoryPorts, shareMemory } from '../cluster/shard/share-memory.ts';
 import type { BrokerPorts } from './broker.ts';
+import { later } from './later.ts';
 import { createMemoryGuard, type MemoryGuard } from './memory-guard.ts';
 
 export interface BrokerMemory extends Pick<SharedMemory, 'budget' | 'seriesMemory'> {
@@ -13,10 +14,13 @@ type MemoryPorts = Pick<SharedMemoryPorts, 'memoryBytes' | 'schemas'> & Pick<Age
 
 export function createBrokerMemory(broker: BrokerPorts, stops: Stops, ports: MemoryPorts): BrokerMemory {
   const { id, freeMemory, clock, inspector, warn } = broker;
-  const allowed = (bytes: number): number => guard.rowBytes(bytes);
+  // The guard limits the memory, by what that memory holds.
+  const laterGuard = later<MemoryGuard>('the guard of its memory');
+  const allowed = (bytes: number): number => laterGuard().rowBytes(bytes);
   const { budget, seriesMemory } = stops.add(shareMemory({ ...ports, allowed, clock, warn }));
   const usedBytes = (): number => budget.used + seriesMemory.bytes;
   const guard = stops.add(createMemoryGuard({ self: id, freeBytes: freeMemory, usedBytes, clock, inspector, warn }));
+  laterGuard.set(guard);
   stops.add(ageMemory({ budget, seriesMemory, unstoredFromMs: ports.unstoredFromMs, clock }));
   return { budget, seriesMemory, guard };
 }

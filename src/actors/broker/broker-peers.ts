@@ -8,6 +8,7 @@ import { type OldCopies, watchOldCopies } from '../cluster/peers/old-copies.ts';
 import type { Peers, PeersPorts } from '../cluster/peers/peers.ts';
 import type { RaftGroup } from '../cluster/raft/raft-group.ts';
 import type { BrokerPorts } from './broker.ts';
+import { later } from './later.ts';
 
 export interface BrokerPeersPorts extends Pick<PeersPorts, 'refused'> {
   readonly features: FeatureSwitch;
@@ -23,6 +24,8 @@ export function connectPeers(
   const { founding, memberList } = identity.identity;
   /** Identifies this process, so that the others can detect a second one that runs on a copy of its data directory. */
   const runId = random.fork('run').integer(0, 0xffff_ffff).toString(16);
+  // A hello carries the marks of `oldCopies`, which waits for the hellos of all peers.
+  const laterPeers = later<Peers>('the links to its peers');
   const oldCopies = watchOldCopies({
     log,
     runs: log.runs,
@@ -30,12 +33,12 @@ export function connectPeers(
     file: ports.noteFile('log/peers'),
     member,
     isReplicated: (group) => group === 'control' || founding.replicas > 1,
-    peerCount: () => peers.views.length,
+    peerCount: () => laterPeers().views.length,
     clock,
     warn,
   });
   stops.add(oldCopies);
-  const peers: Peers = createPeers({
+  const peers = createPeers({
     self: id,
     members: new Map(Object.entries(memberList.members) as [BrokerId, string][]),
     hello: () => ({
@@ -59,5 +62,5 @@ export function connectPeers(
     warn,
     refused,
   });
-  return { peers: stops.add(peers), oldCopies };
+  return { peers: stops.add(laterPeers.set(peers)), oldCopies };
 }

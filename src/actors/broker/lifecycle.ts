@@ -1,13 +1,24 @@
-// Starts and stops a broker. The statechart (machines/broker.ts) decides when it is ready, drains and halts.
+// The broker as an actor. Its chart (machines/broker.ts) decides when the broker is ready, when it drains, and when it halts.
+//
+//   health checks ──────┐                     ┌▶ announce: ready, or not ready
+//   stop ───────────────┼─▶ inbox ─▶ chart ───┼▶ drain: hand over leadership, stop all parts, close the log ──┐
+//   a fatal error ──────┘     ▲               └▶ halt: stop all parts at once                                 │
+//                             └────────────────────────────── drained ────────────────────────────────────────┘
+//
+// When the leader of a shard dies, the other brokers with a replica of it are not ready until they have elected a new one. They still accept
+// calls, so a row that arrives meanwhile can wait for the new leader. If this broker is the leader and fails, it halts and acknowledges
+// nothing more, so the row is sent again; if it is only stopped, it first hands its shards over, and no election is needed.
 //
 // Invariants
 //   1. Calls are accepted while the broker is joining or serving, once the cluster is founded. Otherwise they are refused with UNAVAILABLE.
 //   2. After a failure, nothing is sent, acknowledged or written. `failed` emits the reason once.
-import { BehaviorSubject, ReplaySubject } from 'rxjs';
+import { BehaviorSubject, ReplaySubject, Subject, take } from 'rxjs';
 import { describeError, unavailable, VedetteError } from '../../core/base/errors.ts';
 import type { BrokerId, ClusterId } from '../../core/base/ids.ts';
-import { type BrokerEffect, brokerMachine } from '../../machines/broker.ts';
+import { type BrokerEffect, type BrokerEvent, brokerMachine } from '../../machines/broker.ts';
+import { Channel, consume } from '../../streams/channel.ts';
 import type { Clock } from '../../streams/time/clock.ts';
+import { type EffectTable, fromTable } from '../../streams/charts/effect-table.ts';
 import type { Inspector } from '../../streams/charts/inspector.ts';
 import { runMachine } from '../../streams/charts/run-machine.ts';
 
@@ -27,65 +38,86 @@ export interface BrokerParts {
   closeLog(done: () => void): void;
 }
 
+export type Lifecycle = ReturnType<typeof createLifecycle>;
+
+const asVedetteError = (error: unknown): VedetteError =>
+  error instanceof VedetteError ? error : new VedetteError('INTERNAL', describeError(error), { cause: error });
+
 export function createLifecycle({ id, clusterId, clock, inspector }: LifecyclePorts) {
-  const failed = new ReplaySubject<VedetteError>(1);
   const ready = new BehaviorSubject(false);
-  /** Called when the broker has stopped or failed. */
-  let stopCallbacks: (() => void)[] = [];
+  const failed = new ReplaySubject<VedetteError>(1);
+  /** Tells the callers of `stop` that the broker has stopped or failed. */
+  const ended = new Subject<void>();
   let failure: VedetteError | null = null;
-  /** Null until all parts are created. */
+  /** Null until all parts are created. The chart runs before that, because a part may fail while it is created. */
   let parts: BrokerParts | null = null;
 
-  const machine = runMachine<typeof brokerMachine, BrokerEffect>(brokerMachine, {
+  // The inbox, and what feeds it.
+  const inbox = new Channel<BrokerEvent>();
+  const send = (type: BrokerEvent['type']): void => inbox.next({ type, at: clock.monotonic() });
+
+  function noteHealth(isReady: boolean): void {
+    send(isReady ? 'ready' : 'notReady');
+  }
+
+  function stop(done: () => void): void {
+    consume(ended.pipe(take(1)), () => done());
+    send('stop');
+    if (state() === 'stopped' || state() === 'failed') clock.defer(() => ended.next());
+  }
+
+  function fail(error: unknown): void {
+    if (failure !== null) return;
+    failure = asVedetteError(error);
+    send('failed');
+    failed.next(failure);
+    // Does not wait for the log: after an error it may never close.
+    clock.defer(() => ended.next());
+  }
+
+  // The chart.
+  const chart = runMachine<typeof brokerMachine, BrokerEffect>(brokerMachine, {
     id: `${id}/broker`,
     kind: 'broker',
     input: undefined,
+    inbox,
     clock,
     inspector,
-    onEffect: ({ type }) => {
-      if (type === 'announceReady') ready.next(true);
-      if (type === 'announceNotReady') ready.next(false);
-      if (type === 'drain') parts?.handOver(close);
-      if (type === 'halt') parts?.halt();
-    },
+    onEffect: fromTable(effects()),
   });
-  const sendEvent = (type: 'ready' | 'notReady' | 'stop' | 'drained' | 'failed') =>
-    machine.send({ type, at: clock.monotonic() });
-  const state = () => String(machine.snapshot.value);
+  const state = () => String(chart.snapshot.value);
 
-  function close(): void {
+  // The effects.
+  function effects(): EffectTable<BrokerEffect, BrokerEvent> {
+    return {
+      announceReady: () => ready.next(true),
+      announceNotReady: () => ready.next(false),
+      drain: () => parts?.handOver(haltAndCloseLog),
+      halt: () => parts?.halt(),
+    };
+  }
+
+  function haltAndCloseLog(): void {
+    // The broker may have failed during the handover.
     if (state() !== 'stopping') return;
     parts?.halt();
     parts?.closeLog(() => {
-      sendEvent('drained');
-      runStopCallbacks();
+      send('drained');
+      ended.next();
     });
-  }
-
-  function runStopCallbacks(): void {
-    const callbacks = stopCallbacks;
-    stopCallbacks = [];
-    for (const done of callbacks) done();
   }
 
   return {
     ready,
     failed,
     state,
-    /** Call this when all parts are created. If something has failed since, they are halted at once. */
+    noteHealth,
+    stop,
+    fail,
+    /** Call this when all parts are created. If one of them has failed meanwhile, they are halted at once. */
     begin(created: BrokerParts): void {
       parts = created;
       if (state() === 'failed') parts.halt();
-    },
-    noteHealth: (isReady: boolean) => sendEvent(isReady ? 'ready' : 'notReady'),
-    fail(error: unknown): void {
-      if (failure !== null) return;
-      failure =
-        error instanceof VedetteError ? error : new VedetteError('INTERNAL', describeError(error), { cause: error });
-      sendEvent('failed');
-      failed.next(failure);
-      // Does not wait for the log: after an error it may never close.
-      clock.defer(runStopCallbacks);
     },
     /** The error for calls at the moment; null if they are accepted. */
     refusal(): VedetteError | null {
@@ -94,11 +126,6 @@ export function createLifecycle({ id, clusterId, clock, inspector }: LifecyclePo
       if (isAccepting && clusterId() === null) return unavailable('the cluster is not founded yet');
       if (isAccepting) return null;
       return unavailable(failure === null ? `${id} is stopping` : `${id} has failed: ${failure.message}`);
-    },
-    stop(done: () => void): void {
-      stopCallbacks.push(done);
-      sendEvent('stop');
-      if (state() === 'stopped' || state() === 'failed') clock.defer(runStopCallbacks);
     },
   };
 }

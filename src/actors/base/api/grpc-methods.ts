@@ -34,7 +34,7 @@ const DATA_CALLS = {
   }),
 };
 
-/** Any broker answers these, with the state of the control group. broker/control-clients.ts names their handlers. */
+/** Any broker answers these, with the state of the control group. broker/layers/alerts.ts names their handlers. */
 export const CONTROL_CALLS = {
   sendLogLines: method('LogLineService/SendLogLines', v1.HostExcerpts, v1.SendLogLinesResponse, 'agent'),
   sendHostChange: method('HostChangeService/SendHostChange', v1.SentHostChange, v1.SendHostChangeResponse, 'agent'),
@@ -44,7 +44,7 @@ export const CONTROL_CALLS = {
   announceChange: method('HostChangeService/AnnounceChange', v1.AnnouncedChange, v1.SendHostChangeResponse, 'agent'),
 };
 
-/** The leader of the control group answers these, and other brokers pass them on (leader.ts). broker/control-clients.ts names their handlers. */
+/** The leader of the control group answers these, and other brokers pass them on (leader.ts). broker/layers/alerts.ts names their handlers. */
 export const LEADER_CALLS = {
   syncChecks: method('CheckService/SyncChecks', v1.SyncChecksRequest, v1.SyncChecksResponse, 'agent', {
     deadlineMs: limits.checks.syncTimeoutMs,
