@@ -44,33 +44,24 @@ function rowsOf(section: string, values: unknown, comments: ReadonlyMap<string, 
 }
 
 export function limitsPage(): string {
-  const files = [
-    ...readdirSync('src/core/base/limits').map((name) => `src/core/base/limits/${name}`),
-    'src/core/base/limits.ts',
-  ];
-  const comments = new Map(
-    files.flatMap((file) => [...commentsIn(file)]).map(([path, text]) => [path.replace(/^limits\./, ''), text]),
-  );
+  const files = readdirSync('src/core/base/limits').map((name) => `src/core/base/limits/${name}`);
+  const comments = new Map(files.flatMap((file) => [...commentsIn(file)]));
   const sections = Object.entries(limits).sort(([a], [b]) => (a < b ? -1 : 1));
   const settings = configKeys.map(({ key, min, max, defaultValue, description }) => [
     code(key),
     ...[min, max, defaultValue].map(String),
     prose(description),
   ]);
-  return page(
-    'Limits',
-    'src/core/base/limits.ts, src/core/base/limits and src/actors/cluster/control/cluster-config.ts',
-    [
-      'These are the sizes, counts and timeouts of the program. Only the [settings](#settings) and some [flags](flags.md) change them.',
-      sections.map(([name]) => `[${name}](#${name.toLowerCase()})`).join(' · '),
-      '## Settings',
-      '`vedette cluster config set KEY=NUMBER` [changes them](../operations.md#changing-the-configuration) for the whole cluster.',
-      table(['key', 'from', 'to', 'default', 'meaning'], settings),
-      ...sections.flatMap(([name, values]) => [
-        `## ${name}`,
-        prose(comments.get(name) ?? ''),
-        table(['limit', 'meaning'], rowsOf(name, values, comments)),
-      ]),
-    ],
-  );
+  return page('Limits', 'src/core/base/limits and src/actors/cluster/control/cluster-config.ts', [
+    'These are the sizes, counts and timeouts of the program. Only the [settings](#settings) and some [flags](flags.md) change them.',
+    sections.map(([name]) => `[${name}](#${name.toLowerCase()})`).join(' · '),
+    '## Settings',
+    '`vedette cluster config set KEY=NUMBER` [changes them](../operations.md#changing-the-configuration) for the whole cluster.',
+    table(['key', 'from', 'to', 'default', 'meaning'], settings),
+    ...sections.flatMap(([name, values]) => [
+      `## ${name}`,
+      prose(comments.get(name) ?? ''),
+      table(['limit', 'meaning'], rowsOf(name, values, comments)),
+    ]),
+  ]);
 }

@@ -12,7 +12,7 @@
 // Invariants
 //   1. A layer gets only finished layers below it. It reaches those above it only through streams, and through `Upcalls` (layers/upcalls.ts).
 //   2. Each part that has something to stop is added to `stops` where it is created. The parts stop in the reverse order, so from the top down.
-import { checkLimits } from '../../core/base/limits.ts';
+import { checkLimits } from '../../core/base/check-limits.ts';
 import { groupNumber } from '../../core/base/ids.ts';
 import { assemble, type Stops } from '../../streams/stops.ts';
 import { isLinked } from '../cluster/peers/relay.ts';

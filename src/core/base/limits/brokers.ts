@@ -205,3 +205,14 @@ export const moving = {
   rebalanceAfterMs: 20_000,
   rebalanceEveryMs: 2_000,
 } as const;
+
+export const clock = {
+  /** A clock that jumps further is in doubt (trusted-time.ts). Rows may be this far ahead by default, and a restart takes less. */
+  toleranceMs: 5 * 60_000,
+  /** A clock is trusted again when it has kept its new time for this long. Somebody has a day to notice, and no time zone is further off. */
+  waitMs: 24 * 60 * 60_000,
+  /** The largest value of the setting `frames.futureMaxMs`. Rows that are further ahead were accepted by a wrong clock. */
+  aheadMaxMs: 24 * 60 * 60_000,
+  /** The interval at which a broker saves its count of the time. It is well below `toleranceMs`, so a restart is no jump. */
+  saveMs: 30_000,
+} as const;

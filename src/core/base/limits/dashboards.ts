@@ -1,4 +1,4 @@
-// Limits of dashboards and annotations. See limits.ts.
+// Limits of saved dashboards (`dashboards`), of annotations, and of the process that serves browsers (`dashboard`). See limits.ts.
 import { KIB, MIB } from './units.ts';
 
 export const dashboards = {
@@ -41,4 +41,57 @@ export const annotations = {
   listed: 1_000,
   /** After this time, an annotation is answered without warnings about unknown hosts. */
   hostsDeadlineMs: 1_000,
+} as const;
+
+export const dashboard = {
+  /** How often each broker is asked for the list of brokers: normally, and while the cluster is being created or no broker responds. */
+  membersIntervalMs: 5_000,
+  foundingIntervalMs: 500,
+  /** The timeout of a call to one broker. */
+  callDeadlineMs: 2_000,
+  /** After this time without a response, the next broker is asked, too. */
+  callTimeoutMs: 400,
+  /** When all brokers have failed, they are asked once more, after a random delay. */
+  callRetry: { baseMs: 200, maxMs: 200 },
+  /** If a stream has received nothing by then, another broker is tried. It is longer than brokers wait for each other. */
+  answerTimeoutMs: 1_500,
+  /**
+   * A shared stream keeps messages for this time, up to this size of packed values. As JSON they take about eight times as much. Browsers
+   * that are further behind get their own stream from a broker.
+   */
+  keptMs: 5_000,
+  keptBytes: 1 * MIB,
+  /** A browser that has kept up with its own stream for this time tries the shared one again. */
+  rejoinAfterMs: 10_000,
+  /** Values in one response about a host. More are refused with RESOURCE_EXHAUSTED: use a shorter range or fewer metrics. */
+  answerValuesMax: 2_000_000,
+  /** Subscriptions of one browser connection. More are refused with RESOURCE_EXHAUSTED. */
+  subscriptionsPerConnectionMax: 64,
+  /** With this many different live queries, a dashboard refuses further ones. A caller with few subscriptions is refused at twice as many. */
+  liveQueriesMax: 1_000,
+  /** Live queries of one kind that run at the same time. The others wait for their turn. A caller is a token, or else an address. */
+  liveAtOnce: { ofConnection: 4, ofCaller: 8, ofDashboard: 32 },
+  /** The shortest and longest interval between results of a live query. */
+  liveEveryMinMs: 250,
+  liveEveryMaxMs: 60 * 60 * 1000,
+  /** After a slow answer with PromQL or alerts, a live query pauses this many times as long, so that it cannot keep the brokers busy. */
+  livePauseFactor: 4,
+  /** A subscription to PromQL ends if a result is larger. It would hold up the others on its connection. */
+  liveResultBytesMax: 4 * MIB,
+  /** An unchanged list of alerts is sent again after this time, as a sign of life. */
+  alertsRepeatMs: 5_000,
+  /** While a live query selects nothing, its names are checked this often. A check asks every shard. */
+  namesCheckMs: 30_000,
+  /** The answer to a pull ends after this size of packed values, or after this time. It then says that there is more. */
+  pullBytes: 256 * KIB,
+  pullMs: 10_000,
+  /** A pull ends with what it has if its broker is silent for this time. */
+  pullSilenceMs: 3_000,
+  /** A connection is closed after this many malformed messages. */
+  malformedMessagesMax: 10,
+  /** The maximum `window` of a subscription, that is, of data messages without an `ack`. */
+  windowMax: 10_000,
+  /** Backoff between attempts to resume a stream after every broker has failed. */
+  backoffBaseMs: 50,
+  backoffMaxMs: 2_000,
 } as const;

@@ -24,3 +24,8 @@ export const requests = {
   /** Bodies that are decompressed at the same time. The others wait. */
   unzipsAtOnce: 2,
 } as const;
+
+export const userFile = {
+  /** The size of a file that a user names: configuration, rules, a scenario, a token or a certificate. A larger one is refused. */
+  bytesMax: 64 * MIB,
+} as const;

@@ -100,7 +100,11 @@ export const services = {
     loadingMs: 10_000,
     /** A server with more clients is not asked for their list, so a pause of writes shows only if INFO tells it. */
     clientsListedMax: 2_000,
-    /** A server that can evict nothing is full below the lesser of the first two. It stays so until the greater of the others is free. */
+    /**
+     * A server that can evict nothing is full when its free memory is at most `fullShare` of `maxmemory`, and at most `fullBytes`. Once it
+     * is full or has refused a write, it counts as full until more than `nearShare` and more than `nearBytes` are free. With a `maxmemory` of
+     * 100 MiB, it is full from 256 KiB free, until over 2 MiB are free.
+     */
     memory: { fullShare: 0.01, fullBytes: 256 * KIB, nearShare: 0.02, nearBytes: 128 * KIB },
   },
 } as const;

@@ -1,4 +1,4 @@
-// Limits of the watch over vedette itself: its dashboards, certificates, backups and processes. See limits.ts.
+// Limits of the watch over vedette itself: its dashboards, certificates, backups and processes, and the inspector. See limits.ts.
 import { KIB, MIB } from './units.ts';
 
 const MINUTE = 60_000;
@@ -64,4 +64,37 @@ export const upkeep = {
     answerMs: 30_000,
     answerBytesMax: MIB,
   },
+} as const;
+
+export const inspector = {
+  /** The longest time for which transitions can be requested. Each statechart keeps only its latest ones. */
+  withinMaxMs: 15 * 60_000,
+  /** Statecharts that a process keeps for that time after their end. Beyond this, it forgets the oldest. */
+  endedKeptMax: 1_000,
+  /** The characters of the globs that select statecharts. A longer list is refused. */
+  globsLengthMax: 200,
+  /** Processes that get one request, including agents. Beyond this, the response is marked as incomplete. */
+  processesMax: 1_000,
+  /** Messages in a recording. Further ones are only counted. */
+  messagesMax: 200_000,
+  /** The size of an uncompressed recording. */
+  recordingBytesMax: 256 * MIB,
+  /** The number of recent messages that a broker records while the inspector is open, and how long it goes on after the last request. */
+  messagesKeptMax: 10_000,
+  keptForMs: 10_000,
+  /** The number of recent messages of elections that a broker or a dashboard keeps, also while nobody asks. */
+  votesKeptMax: 1_000,
+  /** A dashboard asks for the roles in the control group after this time for each broker, and more seldom if there is only one. */
+  laneMs: 333,
+  singleLaneMs: 30_000,
+  /** Agents that have not responded by then are left out. */
+  agentTimeoutMs: 500,
+  /** Equal requests within this time share one response of an agent. */
+  sharedMs: 900,
+  /** Hosts whose batches are followed at the same time. A further one is refused. */
+  followedHostsMax: 16,
+  /** The steps that a process keeps for such a host. Then it drops the older half. */
+  followedStepsMax: 10_000,
+  /** If a step concerns more rows or log entries, only the newest are noted. */
+  followedRowsMax: 100,
 } as const;
