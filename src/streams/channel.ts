@@ -7,7 +7,7 @@
 //   1. A message is delivered within `next`, so a stream changes neither the order of events nor the turn of the clock.
 //   2. If a consumer throws, `next` throws. So a failed assertion ends the process, or the simulation, at the message that caused it.
 //   3. The newest subscriber gets a message first. So a watcher sees a message before it sees what the consumer makes of it.
-import { Observable, type Observer, Subscriber, type Subscription } from 'rxjs';
+import { Observable, type Observer, type Subscriber, Subscription } from 'rxjs';
 
 const NOBODY: readonly never[] = [];
 
@@ -46,6 +46,48 @@ function rethrow(error: unknown): never {
 const nothing = () => {};
 
 /**
+ * Passes the messages of a stream to an observer, and catches nothing. RxJS 7 wraps every observer in a try/catch, unless it is also a
+ * Subscription, as this one is. test/unit/streams/channel.test.ts fails if a later version changes that.
+ */
+class Consumer<Message> extends Subscription implements Observer<Message> {
+  /** Null once the stream has ended, or the consumer has unsubscribed. */
+  #observer: Observer<Message> | null;
+
+  constructor(observer: Observer<Message>) {
+    super();
+    this.#observer = observer;
+  }
+
+  next(message: Message): void {
+    this.#observer?.next(message);
+  }
+
+  error(error: unknown): void {
+    this.#end((observer) => observer.error(error));
+  }
+
+  complete(): void {
+    this.#end((observer) => observer.complete());
+  }
+
+  override unsubscribe(): void {
+    this.#observer = null;
+    super.unsubscribe();
+  }
+
+  #end(notify: (observer: Observer<Message>) => void): void {
+    const observer = this.#observer;
+    if (observer === null) return;
+    this.#observer = null;
+    try {
+      notify(observer);
+    } finally {
+      this.unsubscribe();
+    }
+  }
+}
+
+/**
  * Subscribes code that does the work of the process. What it throws reaches the sender of the message (invariant 2).
  * `source.subscribe(consumer)` would catch it, let the process go on, and throw it later from a real timer, which no simulation controls.
  */
@@ -58,8 +100,7 @@ export function consume<Message>(
     error = rethrow,
     complete = nothing,
   } = typeof consumer === 'function' ? { next: consumer } : consumer;
-  // RxJS 7 guards every observer except an instance of Subscriber. test/unit/streams/channel.test.ts fails if a later version changes that.
-  return source.subscribe(new Subscriber<Message>({ next, error, complete }));
+  return source.subscribe(new Consumer<Message>({ next, error, complete }));
 }
 
 export interface Routes<Key, Message> {
