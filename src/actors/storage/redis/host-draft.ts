@@ -29,6 +29,13 @@ export interface WriteContext {
   readonly encoder: RowEncoder;
 }
 
+/** What is written to the store at once: a draft for each host that has changed. */
+export interface Batch {
+  readonly drafts: readonly HostDraft[];
+  /** The last log entry in the batch. */
+  readonly after: LogIndex;
+}
+
 export class HostDraft {
   readonly host: HostId;
   readonly #known: WrittenHost;
