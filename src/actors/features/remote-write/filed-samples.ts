@@ -23,8 +23,7 @@ export interface Slice {
   readonly lost: Gap | null;
 }
 
-export interface FiledSamples {
-  readonly gap: Gap;
+interface FiledSamples {
   /** Null after the last slice. After an error, the next call reads the same slice. */
   next(): Promise<Slice | null>;
 }
@@ -72,7 +71,7 @@ export function readFiledSamples({ history, shard, gap, signal, ...ports }: File
     return { found: found.all, endMs, lost: toMs < Math.max(fromMs, gap.fromMs) ? null : { fromMs, toMs, reason } };
   }
 
-  return { gap, next };
+  return { next };
 }
 
 /** Returns null if there are more than about `max` samples. */

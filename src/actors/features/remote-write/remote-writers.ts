@@ -10,12 +10,9 @@ import { repeat } from '../../../streams/time/repeat.ts';
 import { createProblemLog, LASTING_MS } from '../../../streams/problem-log.ts';
 import type { ControlChanges } from '../../cluster/control/create-admin-service.ts';
 import { createShardWriters, type LedShardWriter, type ShardWritersPorts } from '../../cluster/shard/shard-writers.ts';
-import {
-  createRemoteWriter,
-  type RemoteWriterPorts,
-  type SendWriteRequest,
-  type SentPosition,
-} from './remote-writer.ts';
+import { createRemoteWriter, type RemoteWriterPorts } from './remote-writer.ts';
+import type { SendWriteRequest } from './request-sender.ts';
+import type { SentPosition } from './sample-collector.ts';
 
 /** Another system that accepts remote write. */
 export interface RemoteWriteTarget {
