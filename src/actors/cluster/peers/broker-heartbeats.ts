@@ -10,6 +10,9 @@
 // A follower is told when heartbeats no longer confirm its leader. If a follower does not confirm the leader, the leader sends heartbeats
 // of the group itself until it does.
 //
+// This file sets the pace. The other parts are heartbeat-timer.ts, heartbeat-sender.ts, heartbeat-receiver.ts, and link-reports.ts, which
+// answers the members. What is known of one peer is in heartbeat-link.ts.
+//
 // Invariants
 //   1. These heartbeats only show that a process is alive. Votes, commits and reads rely on the messages of each group.
 //   2. A broker confirms a group only if its member follows the sender in that term and knows the commit index in the heartbeat. A
@@ -27,33 +30,18 @@
 //      stopped or cut off sends no pulses either, so it is replaced as quickly as without them.
 //   9. In a large cluster, each heartbeat announces a rest (rests.ts), which does not count as silence. A link rests only if both ends
 //      announce one, and agree on who leads.
-import { present } from '../../../core/base/assert.ts';
 import { cached } from '../../../core/base/cached.ts';
 import type { BrokerId, GroupId, Millis, Term } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
-import type { LinkState, Confirmation } from '../../../machines/raft/events.ts';
-import { arrived, normalSilenceMs } from '../../../machines/raft/failure-detector.ts';
-import type { Clock, Timer } from '../../../streams/time/clock.ts';
+import type { LinkState } from '../../../machines/raft/events.ts';
 import type { BrokerHeartbeat } from '../../../streams/envelope.ts';
-import type { Random } from '../../../streams/random.ts';
 import { alignedDelay } from '../../../streams/time/repeat.ts';
-import type { PeerState, RaftGroup } from '../raft/raft-group.ts';
-import {
-  heardUntil,
-  isResting,
-  isUrgent,
-  type Link,
-  NEVER,
-  newLink,
-  noteConfirmed,
-  notePulse,
-  nothingHeard,
-  prepareReply,
-  pulsedSilenceMs,
-  updateList,
-} from './heartbeat-link.ts';
-import { createProcessPauses } from './process-pauses.ts';
-import { isSharedTick, restMsFor, untilMultiple } from './rests.ts';
+import { isResting, type Link, newLink, notePulse } from './heartbeat-link.ts';
+import { createHeartbeatReceiver, type HeartbeatReceiverPorts } from './heartbeat-receiver.ts';
+import { createHeartbeatSender, FOLLOWER_INTERVAL_FACTOR, type HeartbeatSenderPorts } from './heartbeat-sender.ts';
+import { startHeartbeatTimer } from './heartbeat-timer.ts';
+import { createLinkReports } from './link-reports.ts';
+import { restMsFor, untilMultiple } from './rests.ts';
 import { Slowness } from './slowness.ts';
 
 /** What the pauses of the brokers say about them (slowness.ts). */
@@ -84,34 +72,16 @@ export interface BrokerHeartbeats {
   stop(): void;
 }
 
-export interface BrokerHeartbeatsPorts {
+export interface BrokerHeartbeatsPorts extends HeartbeatSenderPorts, HeartbeatReceiverPorts {
   readonly self: BrokerId;
-  readonly groups: ReadonlyMap<GroupId, RaftGroup>;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly heartbeatMs: Millis;
-  /** Followers are told of a silence after half of this time. */
-  readonly electionMinMs: Millis;
-  /** Longer silences end in an election, so the failure detector counts them as this long. */
-  readonly electionMaxMs: Millis;
-  /** True if the disk of this broker has no space for proposals. */
-  readonly isFull?: () => boolean;
   /** The number of other brokers in the cluster. Default: 1. */
   readonly peerCount?: (() => number) | undefined;
   /** Silences of this length count as normal, whatever was measured. */
   readonly patienceMs?: (() => Millis) | undefined;
-  readonly send: (to: BrokerId, heartbeat: BrokerHeartbeat) => void;
 }
 
-/** The number of sent heartbeats to remember. Replies to older ones are ignored. By default, these are the last 25 s. */
-const REMEMBERED = 512;
-/** Two intervals for the heartbeat and two for its reply, as each can be up to one interval late. */
-const CONFIRMED_FOR_INTERVALS = 4;
-/** A broker that follows another one's timing waits this much longer than the interval, and then sends by itself. */
-const FOLLOWER_INTERVAL_FACTOR = 1.1;
 /** A broker without peers has nobody to tell that it lives. Its groups only look at their disk, together with its other periodic work. */
 const ALONE_MS: Millis = 1_000;
-const RUN_ID_MAX = 0x7fff_ffff;
 
 function fitnessOf(
   slowness: Slowness,
@@ -129,21 +99,30 @@ function fitnessOf(
   };
 }
 
+/** The broker whose timing this one follows (invariant 5); null for none. */
+function pacemakerOf(self: BrokerId, links: ReadonlyMap<BrokerId, Link>): BrokerId | null {
+  let lowest = self;
+  for (const [peer, link] of links) if (link.open && !link.silent && !isResting(link) && peer < lowest) lowest = peer;
+  return lowest === self ? null : lowest;
+}
+
+/** The link after its stream has ended. It keeps its measurements, and what the peer has confirmed so far (invariant 3). */
+function closedLink(link: Link, heartbeatMs: Millis): Link {
+  const { version, detector, roundTrip, confirmedAt, confirmedGroups, refused } = link;
+  return { ...newLink(heartbeatMs), version, detector, roundTrip, confirmedAt, confirmedGroups, refused };
+}
+
 export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHeartbeats {
-  const { self, groups, clock, heartbeatMs, electionMinMs, electionMaxMs, peerCount = () => 1 } = ports;
+  const { self, groups, clock, heartbeatMs, peerCount = () => 1 } = ports;
   const links = new Map<BrokerId, Link>();
-  const pauses = createProcessPauses(heartbeatMs / 2);
   const slowness = new Slowness();
   const fitness = fitnessOf(slowness, links, ports);
-  const runId = ports.random.integer(1, RUN_ID_MAX);
-  const sentAt = new Float64Array(REMEMBERED);
-  /** The other brokers at the last tick. */
-  const peers = new Map<BrokerId, PeerState>();
+  const sender = createHeartbeatSender(ports, slowness);
+  const timer = startHeartbeatTimer(clock, heartbeatMs, tick);
+  const receiver = createHeartbeatReceiver(ports, timer);
+  const reports = createLinkReports(ports, links, timer, fitness.patienceMs);
   let longestRoundTripMs: Millis = 0;
-  let seq = 0;
   let stopped = false;
-  let dueAt = clock.monotonic() + heartbeatMs;
-  let timer: Timer = clock.after(heartbeatMs, tick);
 
   function linkTo(peer: BrokerId): Link {
     return cached(links, peer, () => newLink(heartbeatMs));
@@ -151,204 +130,68 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
 
   function tick(): void {
     const at = clock.monotonic();
-    const pausedMs = pauses.ticked(dueAt, at);
+    const pausedMs = timer.ticked(at);
     slowness.paused(pausedMs, at);
     const patienceMs = fitness.patienceMs();
     const restMs = restMsFor(peerCount(), heartbeatMs);
-    const wait = nextWait(restMs);
-    dueAt = at + wait;
-    timer = clock.after(wait, tick);
+    timer.schedule(at, nextWait(restMs));
     let longestNormalSilenceMs = links.size === 0 ? patienceMs : 0;
     longestRoundTripMs = 0;
     for (const [peer, link] of links) {
-      // Half of the timeout, so that noticing it one tick late is still early enough.
-      if (!link.silent && silenceMs(link, at) >= electionMinMs / 2) fallSilent(peer, link, at);
-      const roundTripMs = link.roundTrip.tick(at);
-      peers.set(peer, { roundTripMs, isHeard: !link.silent, isFull: link.isFull });
-      longestRoundTripMs = Math.max(longestRoundTripMs, roundTripMs);
-      longestNormalSilenceMs = Math.max(longestNormalSilenceMs, normalSilenceOf(peer, at));
+      receiver.checkSilence(peer, link, at);
+      longestRoundTripMs = Math.max(longestRoundTripMs, reports.measure(peer, link, at));
+      longestNormalSilenceMs = Math.max(longestNormalSilenceMs, reports.normalSilenceOf(peer, at));
     }
     for (const group of groups.values()) {
       group.beat({
-        confirmation: (peer, term) => confirmation(peer, group.id, term, at),
+        confirmation: (peer, term) => reports.confirmation(peer, group.id, term, at),
         pausedMs,
-        pausedSince: (since) => pauses.within(since, at, dueAt),
+        pausedSince: (since) => timer.pausedMs(since, at),
         isBehind: patienceMs > 0,
         normalSilenceMs: longestNormalSilenceMs,
-        peers,
+        peers: reports.peers,
       });
     }
-    seq++;
-    sentAt[seq % REMEMBERED] = at;
-    for (const [peer, link] of links) if (link.open) sendIfDue(peer, link, restMs, at);
+    sender.sendRound(links, restMs, at);
   }
 
   function nextWait(restMs: Millis): Millis {
     if (peerCount() === 0) return alignedDelay(clock, ALONE_MS);
-    if (pacemaker() !== null) return heartbeatMs * FOLLOWER_INTERVAL_FACTOR;
+    if (pacemakerOf(self, links) !== null) return heartbeatMs * FOLLOWER_INTERVAL_FACTOR;
     return restMs > 0 ? untilMultiple(clock.now(), heartbeatMs) : heartbeatMs;
-  }
-
-  const roundTripTo = (peer: BrokerId): Millis => peers.get(peer)?.roundTripMs ?? 0;
-
-  /** The usual gaps, and a round trip: a lost packet holds up the stream for that long, and an election would take longer. */
-  function normalSilenceOf(peer: BrokerId, at: Millis): Millis {
-    const link = links.get(peer);
-    if (link === undefined) return 0;
-    const learnedMs = normalSilenceMs(link.detector, at) + roundTripTo(peer);
-    return link.open ? Math.max(learnedMs, fitness.patienceMs(), pulsedSilenceMs(link, electionMinMs)) : learnedMs;
-  }
-
-  /** The broker whose timing this one follows; null for none. */
-  function pacemaker(): BrokerId | null {
-    let lowest = self;
-    for (const [peer, link] of links) if (link.open && !link.silent && !isResting(link) && peer < lowest) lowest = peer;
-    return lowest === self ? null : lowest;
-  }
-
-  // ---------------------------------------------------------------- sending
-
-  function sendIfDue(peer: BrokerId, link: Link, restMs: Millis, at: Millis): void {
-    const commits = updateList(link, peer, groups);
-    if (!isUrgent(link, at, heartbeatMs) && !isSharedTick(clock.now(), restMs, heartbeatMs)) return;
-    const held = isResting(link) ? { heldMs: Math.round(at - link.heardAt) } : null;
-    link.sentAt = at;
-    link.restMs = restMs;
-    link.owesReply = false;
-    const { version, acknowledged } = link;
-    ports.send(peer, {
-      kind: 'brokerHeartbeat',
-      runId,
-      seq,
-      version,
-      ledGroups: acknowledged === version ? null : link.ledGroups,
-      commits,
-      ...(ports.isFull?.() === true ? { isFull: true } : {}),
-      ...(slowness.isUnfit(clock.monotonic()) ? { isUnfit: true } : {}),
-      ...(restMs > 0 ? { restMs } : {}),
-      ack:
-        link.peerRunId === 0
-          ? null
-          : { runId: link.peerRunId, seq: link.seq, version: link.heardVersion, refused: link.refusing, ...held },
-    });
-  }
-
-  /** The peer's last confirmation of a group that this broker leads in this term; null if none is known. */
-  function confirmation(peer: BrokerId, group: GroupId, term: Term, at: Millis): Confirmation | null {
-    const link = links.get(peer);
-    if (link?.confirmedGroups.ledGroups.some((line) => line.group === group && line.term === term) !== true)
-      return null;
-    const refusedAfter = link.refused.get(group);
-    if (refusedAfter !== undefined) return refusedAfter === NEVER ? null : { at: refusedAfter, isRecent: false };
-    // The rests of both ends are no silence.
-    const confirmedAt = Math.min(at, link.confirmedAt + (isResting(link) ? link.restMs + link.peerRestMs : 0));
-    const recentMs = CONFIRMED_FOR_INTERVALS * heartbeatMs + roundTripTo(peer);
-    // If the list has changed and the reply to the new one is on its way, the peer is not silent.
-    return { at: confirmedAt, isRecent: link.acknowledged === link.version && at - confirmedAt < recentMs };
-  }
-
-  // ---------------------------------------------------------------- receiving
-
-  function receive(from: BrokerId, heartbeat: BrokerHeartbeat): void {
-    if (stopped) return;
-    const link = linkTo(from);
-    const before = link.heardTerms;
-    const at = clock.monotonic();
-    const heardAt = heardUntil(link, at);
-    const isListOmitted = heartbeat.ledGroups === null && heartbeat.runId === link.peerRunId;
-    if (heartbeat.runId !== link.peerRunId) Object.assign(link, nothingHeard(), { peerRunId: heartbeat.runId });
-    else if (heartbeat.seq <= link.seq) return;
-    noteArrival(link, at);
-    link.seq = heartbeat.seq;
-    link.isFull = heartbeat.isFull === true;
-    link.isUnfit = heartbeat.isUnfit === true;
-    link.peerRestMs = heartbeat.restMs ?? 0;
-    if (heartbeat.ledGroups !== null) {
-      link.heardVersion = heartbeat.version;
-      link.heardGroups = heartbeat.ledGroups;
-      link.heardTerms = new Map(heartbeat.ledGroups.map(({ group, term }) => [group, term]));
-    } else if (heartbeat.version !== link.heardVersion) {
-      Object.assign(link, { heardVersion: 0, heardGroups: [], heardTerms: new Map() });
-    }
-    if (link.heardTerms !== before) {
-      const until = isListOmitted ? withoutPauses(heardAt, at) : NEVER;
-      for (const [group, term] of before)
-        if (link.heardTerms.get(group) !== term) groups.get(group)?.linkSilent(from, term, until);
-    }
-    prepareReply(link, from, heartbeat, groups);
-    noteAnswer(link, heartbeat.ack, at);
-    if (dueAt - at > heartbeatMs / 2 || from !== pacemaker()) return;
-    timer.cancel();
-    tick();
-  }
-
-  function noteArrival(link: Link, at: Millis): void {
-    if (link.heardAt !== NEVER) link.detector = arrived(link.detector, silenceMs(link, at), at, electionMaxMs);
-    link.heardAt = at;
-    link.silent = false;
-  }
-
-  function silenceMs(link: Link, at: Millis): Millis {
-    const since = heardUntil(link, at);
-    return at - since - pauses.within(since, at, dueAt);
-  }
-
-  function fallSilent(peer: BrokerId, link: Link, at: Millis): void {
-    link.silent = true;
-    const until = withoutPauses(heardUntil(link, at), at);
-    for (const [group, term] of link.heardTerms) groups.get(group)?.linkSilent(peer, term, until);
-  }
-
-  /** `heardAt`, moved forward by the pauses of this process since then. */
-  function withoutPauses(heardAt: Millis, at: Millis): Millis {
-    return heardAt === NEVER ? NEVER : heardAt + pauses.within(heardAt, at, dueAt);
-  }
-
-  function noteAnswer(link: Link, ack: BrokerHeartbeat['ack'], at: Millis): void {
-    if (ack === null || ack.runId !== runId || ack.seq <= seq - REMEMBERED || ack.seq > seq) return;
-    const askedAt = present(sentAt[ack.seq % REMEMBERED], 'the time of every remembered heartbeat is known');
-    // The peer answers with its next heartbeat, so up to one interval, or a rest, is not the link's delay.
-    const heldMs = Math.max(ack.heldMs ?? 0, heartbeatMs * FOLLOWER_INTERVAL_FACTOR);
-    if (ack.seq > link.answeredSeq) link.roundTrip.answered(at - askedAt - heldMs);
-    link.answeredSeq = ack.seq;
-    noteConfirmed(link, ack, askedAt);
   }
 
   return {
     opened(peer) {
       linkTo(peer).open = true;
-      if (stopped || dueAt - clock.monotonic() <= 2 * heartbeatMs) return;
-      timer.cancel();
-      tick();
+      // A broker that was alone ticks rarely, and its first peer must not wait for that.
+      if (!stopped && timer.dueInMs(clock.monotonic()) > 2 * heartbeatMs) timer.tickEarly();
     },
     closed(peer) {
       const link = linkTo(peer);
-      const { version, detector, roundTrip, confirmedAt, confirmedGroups, refused } = link;
-      links.set(peer, { ...newLink(heartbeatMs), version, detector, roundTrip, confirmedAt, confirmedGroups, refused });
-      fallSilent(peer, link, clock.monotonic());
+      links.set(peer, closedLink(link, heartbeatMs));
+      receiver.fallSilent(peer, link, clock.monotonic());
     },
-    receive,
+    receive(from, heartbeat) {
+      if (stopped) return;
+      const link = linkTo(from);
+      const at = clock.monotonic();
+      if (!receiver.take(from, link, heartbeat, at)) return;
+      sender.noteAnswer(link, heartbeat.ack, at);
+      // The pacemaker's heartbeat has woken this process, so a tick that is due soon runs now (invariant 5).
+      if (timer.dueInMs(at) <= heartbeatMs / 2 && from === pacemakerOf(self, links)) timer.tickEarly();
+    },
     fitness,
     notePulse: (from) => notePulse(links.get(from), clock.monotonic()),
-    linkState(leader, group, term, heardAt) {
-      const at = clock.monotonic();
-      const link = links.get(leader);
-      const isInLedGroups = link?.heardTerms.get(group) === term;
-      const last = isInLedGroups ? Math.max(heardAt, heardUntil(link, at)) : heardAt;
-      return {
-        heardAt: withoutPauses(last, at),
-        normalSilenceMs: normalSilenceOf(leader, at),
-        watched: isInLedGroups && !link.silent,
-      };
-    },
+    linkState: (leader, group, term, heardAt) => reports.linkState(leader, group, term, heardAt, clock.monotonic()),
     roundTripMs: () => longestRoundTripMs,
     isFull(peer) {
-      const state = peers.get(peer);
+      const state = reports.peers.get(peer);
       return state !== undefined && state.isHeard && state.isFull;
     },
     stop() {
       stopped = true;
-      timer.cancel();
+      timer.stop();
     },
   };
 }
