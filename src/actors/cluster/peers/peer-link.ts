@@ -6,39 +6,30 @@
 //
 //   Only the broker with the lower id dials. The other one knocks: it exchanges hellos, closes the stream, and is then dialled.
 //   If both dialled, each would close the other's stream. Without the knock, the last broker would never learn that it is refused.
-import type { BrokerId, Millis } from '../../../core/base/ids.ts';
+//
+// peer-connection.ts has the streams, and peer-hellos.ts checks the hellos.
+import type { BrokerId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { type PeerLinkEffect, type PeerLinkEvent, peerLinkMachine } from '../../../machines/peer-link.ts';
+import { Channel } from '../../../streams/channel.ts';
 import { backoffDelay } from '../../../streams/time/backoff.ts';
 import type { Timer } from '../../../streams/time/clock.ts';
 import type { PeerHello, PeerMessage } from '../../../streams/envelope.ts';
-import { statePaths } from '../../../streams/charts/transition.ts';
-import { type Running, runMachine, type Untimed } from '../../../streams/charts/run-machine.ts';
-import { outdatedRefusal, type RefusalReason, refusalFor } from './handshake.ts';
+import { type EffectTable, fromTable } from '../../../streams/charts/effect-table.ts';
+import { runMachine, type Untimed } from '../../../streams/charts/run-machine.ts';
+import { createKnocker, createPeerConnection, type PeerConnectionPorts, type StreamEvents } from './peer-connection.ts';
+import { createPeerHellos, type PeerData, type PeerHellosPorts } from './peer-hellos.ts';
 import type { PeersPorts, PeerView } from './peers.ts';
-import { openPeerStream, type PeerStream, type PeerStreamPorts } from './peer-stream.ts';
-
-type LinkEvent = Untimed<PeerLinkEvent>;
-type PeerData = Pick<PeerHello, 'incarnation' | 'runId' | 'httpAddress' | 'zone' | 'features'> & {
-  readonly cluster: PeerView['cluster'];
-};
+import type { PeerStream } from './peer-stream.ts';
 
 export interface PeerLinkPorts
-  extends Pick<PeersPorts, 'self' | 'clock' | 'random' | 'transport' | 'inspector' | 'warn'> {
-  readonly id: BrokerId;
-  readonly grpcAddress: string;
-  readonly members: () => ReadonlyMap<BrokerId, string>;
-  /** The hello of this broker, as of now. */
-  readonly hello: () => PeerHello;
+  extends Pick<PeersPorts, 'self' | 'random' | 'inspector'>,
+    PeerConnectionPorts,
+    PeerHellosPorts {
   /** Called when this broker has accepted a hello of the peer. */
   readonly welcomed: (hello: PeerHello) => void;
-  /** Called when either side refuses the other's hello. Callers that peer-listener.ts refuses never reach the link. */
-  readonly refused: (refusalReason: RefusalReason) => void;
-  readonly received: (message: PeerMessage) => void;
   readonly opened: () => void;
   readonly closed: () => void;
-  /** Called when the state of the link or the data of the peer has changed. */
-  readonly changed: () => void;
 }
 
 export interface PeerLink {
@@ -61,7 +52,7 @@ export interface PeerLink {
   end(): void;
 }
 
-const { suspectAfterMs, downAfterMs, steadyAfterMs, helloTimeoutMs } = limits.peers;
+const { suspectAfterMs, downAfterMs, steadyAfterMs } = limits.peers;
 const REDIAL = { baseMs: limits.peers.redialBaseMs, maxMs: limits.peers.redialMaxMs };
 
 function viewOf({ id, grpcAddress }: PeerLinkPorts, peer: PeerData, state: string, refuses: boolean): PeerView {
@@ -70,206 +61,99 @@ function viewOf({ id, grpcAddress }: PeerLinkPorts, peer: PeerData, state: strin
 }
 
 export function createPeerLink(ports: PeerLinkPorts): PeerLink {
-  const { self, id, grpcAddress, clock, random, transport, warn, changed } = ports;
-  let currentStream: PeerStream | null = null;
-  let knockStream: PeerStream | null = null;
+  const { self, id, grpcAddress, clock } = ports;
+  const dials = self < id;
   let retry: Timer | null = null;
-  let peerData: PeerData = { incarnation: '', runId: '', httpAddress: '', zone: '', cluster: null };
   let view: PeerView | null = null;
-  let heardAt: Millis = 0;
   /** The reason why the last attempt failed. */
   let failure = '';
-  let lastState = '';
-  /** True if the log already says that the peer must be upgraded. */
-  let wasOutdated = false;
-  /** Null during the first step of the statechart. */
-  let machine: Running<{ readonly value: unknown }, PeerLinkEvent> | null = null;
+  /** The last state for which `changed` was called. */
+  let reportedState = '';
+  const hellos = createPeerHellos(ports, (hello) => {
+    view = null;
+    ports.welcomed(hello);
+  });
 
-  machine = runMachine<typeof peerLinkMachine, PeerLinkEffect>(peerLinkMachine, {
+  // The inbox, and what feeds it.
+  const inbox = new Channel<PeerLinkEvent>();
+  const tell = (event: Untimed<PeerLinkEvent>) => inbox.next({ ...event, at: clock.monotonic() });
+  const streamEvents: StreamEvents = {
+    established: () => tell({ type: 'established' }),
+    ended(type, reason) {
+      failure = reason;
+      tell({ type });
+    },
+  };
+  const connection = createPeerConnection(ports, hellos, streamEvents);
+  const knocker = createKnocker(ports, hellos, streamEvents);
+
+  // The chart.
+  const chart = runMachine<typeof peerLinkMachine, PeerLinkEffect>(peerLinkMachine, {
     id: `${self}/peer/${id}`,
     kind: 'peer',
-    input: { dials: self < id, suspectAfterMs, downAfterMs, steadyAfterMs },
+    inbox,
+    input: { dials, suspectAfterMs, downAfterMs, steadyAfterMs },
     clock,
     inspector: ports.inspector,
-    onEffect: carryOut,
-    onStep: ({ value }) => {
-      if (statePaths(value) === lastState) return;
-      if (value === 'down') warn(`cannot reach ${id} at ${grpcAddress}: ${failure || 'no answer'}`);
-      lastState = statePaths(value);
-      changed();
+    onEffect: fromTable(effects()),
+    onStep({ value }) {
+      if (value === reportedState) return;
+      if (value === 'down') ports.warn(`cannot reach ${id} at ${grpcAddress}: ${failure || 'no answer'}`);
+      reportedState = value;
+      ports.changed();
     },
   });
 
-  function sendEvent(event: LinkEvent): void {
-    machine?.send({ ...event, at: clock.monotonic() });
-  }
-
-  function carryOut(effect: PeerLinkEffect): void {
-    switch (effect.type) {
-      case 'dial':
-        return dial();
-      case 'knock':
-        return knock();
-      case 'scheduleRetry':
-        return scheduleRetry(effect.params.failures);
-      case 'announceOpened':
-        return ports.opened();
-      case 'announceClosed':
-        return ports.closed();
-    }
+  // The effects.
+  function effects(): EffectTable<PeerLinkEffect, PeerLinkEvent> {
+    return {
+      dial: () => connection.dial(),
+      knock: () => knocker.knock(),
+      scheduleRetry: ({ failures }) => scheduleRetry(failures),
+      announceOpened: () => ports.opened(),
+      announceClosed: () => ports.closed(),
+    };
   }
 
   function scheduleRetry(failures: number): void {
     retry?.cancel();
-    const delay = failures === 0 ? 0 : backoffDelay(failures, REDIAL, random);
-    retry = clock.after(delay, () => sendEvent({ type: 'retry.due' }));
+    const delay = failures === 0 ? 0 : backoffDelay(failures, REDIAL, ports.random);
+    retry = clock.after(delay, () => tell({ type: 'retry.due' }));
   }
 
-  const openStream = (received: PeerStreamPorts['received'], ended: PeerStreamPorts['ended']): PeerStream =>
-    openPeerStream({ wire: transport.dial(grpcAddress), clock, helloTimeoutMs, received, ended });
-
-  function dial(): void {
-    if (currentStream !== null) return;
-    const stream = openStream(
-      (message) => (stream.isHandshakeDone ? receive(stream, message) : greet(message)),
-      (reason) => lose(stream, reason),
-    );
-    const greet = (message: PeerMessage) => {
-      const hello = helloOf(stream, message);
-      if (hello === null) return lose(stream);
-      // The peer must hear of a feature before it gets data in its formats, and `repeatHello` skips a stream that is not open yet.
-      const mine = ports.hello();
-      if (mine.features?.enabled.length !== sent.features?.enabled.length) stream.send(mine);
-      establish(stream, hello);
-    };
-    currentStream = stream;
-    const sent = ports.hello();
-    stream.send(sent);
-  }
-
-  /** Asks the peer to dial, and learns the reason if it refuses. */
-  function knock(): void {
-    if (knockStream !== null) return;
-    const endKnock = (reason = '') => {
-      failure = reason;
-      knockStream?.end();
-      knockStream = null;
-      sendEvent({ type: 'failed' });
-    };
-    const stream = openStream((message) => {
-      const hello = helloOf(stream, message);
-      if (hello !== null) noteHello(hello);
-      endKnock();
-    }, endKnock);
-    knockStream = stream;
+  /** Answers the peer's knock with a hello, and lets the chart dial. */
+  function answerKnock(stream: PeerStream, hello: PeerHello): void {
+    hellos.accept(hello);
     stream.send(ports.hello());
-  }
-
-  /** The peer's answer to this broker's hello; null if either side refuses. */
-  function helloOf(stream: PeerStream, answer: PeerMessage): PeerHello | null {
-    if (answer.kind === 'refusal') ports.refused(answer);
-    if (answer.kind !== 'hello') return null;
-    return isRefused(stream, answer, null) ? null : answer;
-  }
-
-  function isRefused(stream: PeerStream, hello: PeerHello, connected: PeerData | null): boolean {
-    const refusalReason = refusalFor(hello, { mine: ports.hello(), members: ports.members(), dialled: id, connected });
-    if (refusalReason === null) return false;
-    stream.send({ kind: 'refusal', ...refusalReason });
-    // Refusals can stop this broker, but an outdated peer casts no doubt on it.
-    if (outdatedRefusal(hello, ports.hello()) === null) ports.refused(refusalReason);
-    else warnOfOutdated(refusalReason);
-    return true;
-  }
-
-  function warnOfOutdated({ reason }: RefusalReason): void {
-    if (!wasOutdated) warn(reason);
-    wasOutdated = true;
-  }
-
-  function noteHello(hello: PeerHello): void {
-    wasOutdated = false;
-    peerData = hello;
-    view = null;
-    ports.welcomed(hello);
-  }
-
-  function establish(stream: PeerStream, hello: PeerHello): void {
-    stream.finishHandshake();
-    noteHello(hello);
-    heardAt = clock.monotonic();
-    sendEvent({ type: 'established' });
-    changed();
-  }
-
-  function lose(stream: PeerStream, reason = ''): void {
-    failure = reason;
     stream.end();
-    currentStream = null;
-    sendEvent({ type: stream.isHandshakeDone ? 'lost' : 'failed' });
+    tell({ type: 'knocked' });
   }
-
-  function receive(stream: PeerStream, message: PeerMessage): void {
-    heardAt = clock.monotonic();
-    if (message.kind === 'hello') {
-      // The peer's own data has changed. For example, it has learned the cluster's id.
-      if (isRefused(stream, message, peerData)) return lose(stream);
-      noteHello(message);
-      return changed();
-    }
-    if (message.kind !== 'refusal') return ports.received(message);
-    ports.refused(message);
-    warn(`${id} ended the link: ${message.reason}`);
-    lose(stream);
-  }
-
-  const isOpen = (): boolean => currentStream?.isHandshakeDone === true;
 
   return {
     id,
     grpcAddress,
-    isOpen,
-    send(message) {
-      if (isOpen()) currentStream?.send(message);
-    },
-    repeatHello() {
-      if (currentStream === null || !isOpen()) return;
-      const refusalReason = outdatedRefusal({ ...peerData, broker: id }, ports.hello());
-      if (refusalReason === null) return currentStream.send(ports.hello());
-      currentStream.send({ kind: 'refusal', ...refusalReason });
-      warnOfOutdated(refusalReason);
-      lose(currentStream);
-    },
+    isOpen: connection.isOpen,
+    send: connection.send,
+    repeatHello: connection.repeatHello,
     welcome(stream, hello) {
-      if (self < id) {
-        noteHello(hello);
-        stream.send(ports.hello());
-        stream.end();
-        sendEvent({ type: 'knocked' });
-        return false;
-      }
-      if (currentStream !== null) lose(currentStream);
-      currentStream = stream;
-      stream.send(ports.hello());
-      establish(stream, hello);
-      return true;
+      if (dials) answerKnock(stream, hello);
+      else connection.adopt(stream, hello);
+      return !dials;
     },
-    receive,
-    lose,
-    connected: () => (isOpen() && clock.monotonic() - heardAt < suspectAfterMs ? peerData : null),
-    tick: () =>
-      sendEvent({ type: 'tick', silentMs: isOpen() ? clock.monotonic() - heardAt : Number.POSITIVE_INFINITY }),
+    receive: connection.receive,
+    lose: connection.lose,
+    connected: () => (connection.silentMs() < suspectAfterMs ? hellos.last() : null),
+    tick: () => tell({ type: 'tick', silentMs: connection.silentMs() }),
     view(refuses = false) {
-      const state = machine === null ? 'connecting' : String(machine.snapshot.value);
-      if (view?.state !== state || view.refuses !== refuses) view = viewOf(ports, peerData, state, refuses);
+      const state = chart.snapshot.value;
+      if (view?.state !== state || view.refuses !== refuses) view = viewOf(ports, hellos.last(), state, refuses);
       return view;
     },
     end() {
-      machine?.stop();
+      chart.stop();
       retry?.cancel();
-      knockStream?.end();
-      currentStream?.end();
-      currentStream = null;
+      knocker.end();
+      connection.end();
     },
   };
 }
