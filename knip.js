@@ -14,7 +14,6 @@ const ships = [
   'bench/support/*-process.ts',
   'bench/support/quick-history.ts',
   'bench/support/stall-on-signal.ts',
-  'scenarios/engine/sim/main.ts',
   'src/cli/scenario-main.ts',
   'web/src/main.tsx',
   'web/src/inspect.tsx',

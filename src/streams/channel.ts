@@ -90,6 +90,7 @@ class Consumer<Message> extends Subscription implements Observer<Message> {
 /**
  * Subscribes code that does the work of the process. What it throws reaches the sender of the message (invariant 2).
  * `source.subscribe(consumer)` would catch it, let the process go on, and throw it later from a real timer, which no simulation controls.
+ * The source may have one operator, such as `merge` or `take`. With two, RxJS would swallow the exception between them.
  */
 export function consume<Message>(
   source: Observable<Message>,
