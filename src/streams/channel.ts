@@ -90,7 +90,7 @@ class Consumer<Message> extends Subscription implements Observer<Message> {
 /**
  * Subscribes code that does the work of the process. What it throws reaches the sender of the message (invariant 2).
  * `source.subscribe(consumer)` would catch it, let the process go on, and throw it later from a real timer, which no simulation controls.
- * The source may have one operator, such as `merge` or `take`. With two, RxJS would swallow the exception between them.
+ * This holds for a source with at most one operator, such as `merge` or `take`. With more, RxJS ends the subscription and drops the exception.
  */
 export function consume<Message>(
   source: Observable<Message>,

@@ -14,7 +14,7 @@ type MemoryPorts = Pick<SharedMemoryPorts, 'memoryBytes' | 'schemas'> & Pick<Age
 
 export function createBrokerMemory(broker: BrokerPorts, stops: Stops, ports: MemoryPorts): BrokerMemory {
   const { id, freeMemory, clock, inspector, warn } = broker;
-  // The guard limits the memory, by what that memory holds.
+  // Each needs the other: `shareMemory` asks the guard for its limit, and the guard asks how much of the memory is in use.
   const laterGuard = later<MemoryGuard>('the guard of its memory');
   const allowed = (bytes: number): number => laterGuard().rowBytes(bytes);
   const { budget, seriesMemory } = stops.add(shareMemory({ ...ports, allowed, clock, warn }));

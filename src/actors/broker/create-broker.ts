@@ -11,6 +11,7 @@
 //
 // Invariants
 //   1. A layer gets only finished layers below it. It reaches those above it only through streams, and through `Upcalls` (layers/upcalls.ts).
+//      One figure is handed down instead: the storage layer tells `seriesMemory` where to read the size of its intake.
 //   2. Each part that has something to stop is added to `stops` where it is created. The parts stop in the reverse order, so from the top down.
 import { checkLimits } from '../../core/base/check-limits.ts';
 import { groupNumber } from '../../core/base/ids.ts';

@@ -5,9 +5,9 @@
 //   a fatal error ──────┘     ▲               └▶ halt: stop all parts at once                                 │
 //                             └────────────────────────────── drained ────────────────────────────────────────┘
 //
-// When the leader of a shard dies, the other brokers with a replica of it are not ready until they have elected a new one. They still accept
-// calls, so a row that arrives meanwhile can wait for the new leader. If this broker is the leader and fails, it halts and acknowledges
-// nothing more, so the row is sent again; if it is only stopped, it first hands its shards over, and no election is needed.
+// When the leader of a shard dies, the other brokers with a replica of it report "not ready" to health checks until they have elected a new
+// one. They still accept rows from agents, hold them, and pass them on to the new leader. If this broker is the leader and fails, it halts and
+// acknowledges nothing more, so its agents send their rows to another broker. If it is only stopped, it first hands its shards over.
 //
 // Invariants
 //   1. Calls are accepted while the broker is joining or serving, once the cluster is founded. Otherwise they are refused with UNAVAILABLE.
@@ -29,7 +29,7 @@ export interface LifecyclePorts {
   readonly inspector: Inspector;
 }
 
-/** Ends the other parts of the broker. */
+/** The calls with which the chart stops the rest of the broker. */
 export interface BrokerParts {
   /** Stops all parts at once. */
   halt(): void;
@@ -54,22 +54,22 @@ export function createLifecycle({ id, clusterId, clock, inspector }: LifecyclePo
 
   // The inbox, and what feeds it.
   const inbox = new Channel<BrokerEvent>();
-  const send = (type: BrokerEvent['type']): void => inbox.next({ type, at: clock.monotonic() });
+  const tell = (type: BrokerEvent['type']): void => inbox.next({ type, at: clock.monotonic() });
 
   function noteHealth(isReady: boolean): void {
-    send(isReady ? 'ready' : 'notReady');
+    tell(isReady ? 'ready' : 'notReady');
   }
 
   function stop(done: () => void): void {
     consume(ended.pipe(take(1)), () => done());
-    send('stop');
+    tell('stop');
     if (state() === 'stopped' || state() === 'failed') clock.defer(() => ended.next());
   }
 
   function fail(error: unknown): void {
     if (failure !== null) return;
     failure = asVedetteError(error);
-    send('failed');
+    tell('failed');
     failed.next(failure);
     // Does not wait for the log: after an error it may never close.
     clock.defer(() => ended.next());
@@ -102,7 +102,7 @@ export function createLifecycle({ id, clusterId, clock, inspector }: LifecyclePo
     if (state() !== 'stopping') return;
     parts?.halt();
     parts?.closeLog(() => {
-      send('drained');
+      tell('drained');
       ended.next();
     });
   }

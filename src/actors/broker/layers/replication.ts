@@ -17,7 +17,7 @@ export type Replication = ReturnType<typeof startReplication>;
 export function startReplication({ broker, stops, founders, lifecycle }: BaseLayer, above: Upcalls) {
   const { id, clock, random, inspector, log, identity, say, warn } = broker;
   const { fail } = lifecycle;
-  // A hello names the formats that are on, and a format is turned on when the hellos of all peers allow it.
+  // Each needs the other: `peers` tells other brokers which stored formats are in use, and `features` turns a format on when all peers can read it.
   const laterPeers = later<Peers>('the links to its peers');
   // Raft sends through peers and snapshots, and both look up the group that a message is about.
   const laterRaft = later<RaftGroups>('Raft');

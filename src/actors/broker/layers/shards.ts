@@ -32,7 +32,7 @@ export function startShards({ broker, stops }: BaseLayer, replication: Replicati
   const { peers, snapshots, raft, control } = replication;
   // The replicas share the memory and its limits, which in turn count what the replicas hold.
   const laterShards = later<ShardReplicas>('its replicas');
-  // A replica is removed when the claim of its leader says so, and this broker's own claims come from its replicas.
+  // Each needs the other: a replica is removed when its leader no longer lists this broker, and `leads` asks the replicas which shards are led here.
   const laterLeads = later<ShardLeaders>('the leaders of shards');
 
   const schemas = createSchemaCache();

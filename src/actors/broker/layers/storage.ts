@@ -28,7 +28,7 @@ export function startStorage(below: Below, above: Upcalls) {
   const { broker, stops } = below.base;
   const { clock, inspector } = broker;
   const { directory, peers, messages, heartbeats, seriesMemory } = below.cluster;
-  // The steps of a followed row begin in its session, and end in Redis.
+  // `steps` shows the way of one row to a user. It asks the Redis writer about the last step, but the sessions need it before that exists.
   const laterRedis = later<BrokerStorage>('the storage in Redis');
 
   const readers = createShardReaders(directory, clock);

@@ -1,5 +1,5 @@
-// One member of a Raft group: the actor that replicates a log, such as the rows of a shard. Its chart (machines/raft) only decides. It
-// sees the indexes and terms of entries, and never their data.
+// One member of a Raft group: the actor that replicates a log, such as the rows of a shard. Its chart (machines/raft) does no I/O:
+// it returns effects, which this file carries out. It sees the indexes and terms of entries, and never their data.
 //
 //   messages of other members ─┐                              ┌─▶ one write to the log ─▶ synced ─▶ messages that waited for the disk
 //   proposals, reads ──────────┼─▶ inbox ─▶ chart ─▶ effects ─┼─▶ messages that leave at once
@@ -8,7 +8,8 @@
 //
 // When the leader dies, the followers miss its heartbeats and elect a member that has every committed entry. A row is acknowledged only
 // after its entry is committed, which means that a majority has it on disk, so no acknowledged row is lost. Any other entry is either
-// committed by the new leader or overwritten (`truncate`); its rows are sent again, and the shard drops those that it already has.
+// committed by the new leader or overwritten (`truncate`). The broker that took its rows from the agent sends them to the new leader. If that
+// broker has died, too, the agent sends them to another, because it keeps each row until it is acknowledged. The shard drops those that it has.
 //
 // machines/raft/effects.ts has the rules that the effects must follow.
 import { BehaviorSubject } from 'rxjs';
@@ -60,7 +61,6 @@ export function createRaftGroup(ports: RaftGroupPorts): RaftGroup {
   const carryOut = createCarryOut(ports, view, inbox, { writer, applier: replica.applier });
   // The other members send messages, such as `append` and `vote`.
   const receive = createMessageReceiver(ports, view, inbox, { carried, snapshots: replica.snapshots });
-  const receiving = consume(ports.inbox, receive);
 
   // The chart.
   const chart = runMachine<typeof raftMachine, RaftEffect>(ports.chart ?? raftMachine, {
@@ -123,11 +123,14 @@ export function createRaftGroup(ports: RaftGroupPorts): RaftGroup {
     member.statusChanges.complete();
   }
 
-  // Record that entries may have been lost. This must be the first write, or the log would look complete after another restart.
+  // If the broker has found its log damaged or outdated, record that entries may have been lost. This must be the first write,
+  // or the log would look complete after another restart.
   if (ports.intact === false && recovered.intact) log.write({ group, intact: false }, () => {});
   const firstStatus = statusOf(chart.snapshot, replica.applier.applied);
   const member = memberOf(ports, firstStatus, inbox, { requests, beats, replica, stop });
   const status = keepStatus(member, chart, replica.applier, (leader) => requests.transfers.leads(leader, self));
+  // A message may be waiting, so the member listens only when it is complete.
+  const receiving = consume(ports.inbox, receive);
   return member;
 }
 

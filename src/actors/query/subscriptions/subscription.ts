@@ -2,7 +2,9 @@
 // replica of a shard on this broker, or a stream from a broker that has one.
 //
 //   replica on this broker ───┬─▶ feeds ─▶ turns ─▶ delivery ─▶ sink ─▶ subscriber
-//   stream of another broker ─┘     └────────┴─────────┴─────────┴─▶ inbox ─▶ chart (machines/subscription.ts) ─▶ open feeds, deliver, retry, end
+//   stream of another broker ─┘     └────────┴─────────┴─────────┴─▶ inbox ─▶ chart (machines/subscription.ts) ─▶ open feeds, run the pump, retry, end
+//
+// The sink is the stream to the subscriber. A turn takes a bounded amount from the feeds, and the pump runs turns until nothing is left.
 //
 // When the leader of a shard dies, a row is delivered only once it is committed, by that leader or the next: a feed reads nothing else, and
 // any replica will do. If a feed came from the dead broker, it breaks, and after a backoff the subscription opens one at another replica,
@@ -89,11 +91,6 @@ export function openSubscription(ports: SubscriptionPorts): { close(error: Vedet
   });
   const turns = createFeedTurns({ options, feeds, delivery, pump, status, clock, tell });
   const retry = createRetry(ports, () => tell({ type: 'retry.due' }));
-  const listeners = new Subscription();
-  listeners.add(ports.readers.onNewEntries(turns.noteNewEntries));
-  if (options.events) listeners.add(consume(ports.clusterEvents.changes, pump.run));
-  listeners.add(consume(directory.changes, () => feeds.layoutChanged()));
-  listeners.add(consume(sink.drained, () => tell({ type: 'sink.drained' })));
 
   // The chart.
   const chart = runMachine<typeof subscriptionMachine, SubscriptionEffect>(subscriptionMachine, {
@@ -105,7 +102,12 @@ export function openSubscription(ports: SubscriptionPorts): { close(error: Vedet
     inspector: ports.inspector,
     onEffect: fromTable(effects()),
   });
-  // If the subscriber is gone already, `closed` emits at once, and new feeds may have rows at once. So both start after the chart.
+  // These also feed the inbox. They start after the chart, because they may emit at once: `closed` does if the subscriber is gone already.
+  const listeners = new Subscription();
+  listeners.add(ports.readers.onNewEntries(turns.noteNewEntries));
+  if (options.events) listeners.add(consume(ports.clusterEvents.changes, pump.run));
+  listeners.add(consume(directory.changes, () => feeds.layoutChanged()));
+  listeners.add(consume(sink.drained, () => tell({ type: 'sink.drained' })));
   listeners.add(consume(sink.closed, () => close()));
   if (!status.isOver()) openFeeds();
 
@@ -118,7 +120,7 @@ export function openSubscription(ports: SubscriptionPorts): { close(error: Vedet
       },
       feed: () => pump.run(),
       scheduleRetry: ({ failures }) => retry.schedule(failures),
-      endStream: () => finish(),
+      endStream: () => releaseAll(),
     };
   }
 
@@ -132,7 +134,7 @@ export function openSubscription(ports: SubscriptionPorts): { close(error: Vedet
     tell({ type: 'closed' });
   }
 
-  function finish(): void {
+  function releaseAll(): void {
     retry.cancel();
     delivery.stop();
     listeners.unsubscribe();

@@ -80,7 +80,7 @@ export function createSessionHeartbeats(
     // The agent cannot have sent the heartbeat before `server_time_ms`. Without that field, only the waiting at this broker is known.
     const earliestMs = serverTimeMs || clock.now() - Math.max(ports.recentWaitMs(), heartbeatAt - pausedAt);
     const skew = sentAtMs ? Math.round(clockSkew(sentAtMs, earliestMs, clock.now())) : 0;
-    // A broker that doubts its own clock may clear a host, but not blame it.
+    // While this broker doubts its own clock, the host's `skewMs` may shrink, but not grow.
     if (Math.abs(skew) <= Math.abs(skewMs) || !isInDoubt(clock)) skewMs = skew;
   }
 

@@ -4,7 +4,7 @@
 //   stored samples ── rows, remove ───┼─▶ inbox ─▶ chart (machines/host-session.ts) ─▶ announce ─▶ the host's record in the log
 //   a user ────────── forget ─────────┘
 //
-// Rows do not pass through this actor: it hears of them only after they are committed. So when the leader dies, its sessions end with it,
+// This actor gets no rows: the event `rows` only says that some were committed. So when the leader dies, its sessions end with it,
 // and no row is lost by that. The new leader opens a session for each host, in the state that the log has and with a full timeout, so the
 // change of the leader makes no host offline.
 import type { SnapshotFrom } from 'xstate';
@@ -111,14 +111,17 @@ export function openHostSession(host: HostId, byHost: Routes<HostId, HostEvent>,
   };
 }
 
-/** The time that the brokers have lost, as far as it excuses the silence of this host. */
+/** The time in which the brokers were too busy or too cut off to take heartbeats. It does not count as the silence of this host. */
 export function lostTimeOf(ports: Pick<HostSessionPorts, 'lostTime'>, host: HostId): LostTime {
   const lost = ports.lostTime();
-  // If a broker is silent, that is the fault of its own host.
+  // Each broker also reports as a host. Its own delays do not extend the timeout of that host.
   return isOwnHost(host) ? { ...lost, delayedMs: lost.deafMs } : lost;
 }
 
-/** Adds what excuses the silence of a host without an agent. Searching its series is worth it only if a heartbeat is missing. */
+/**
+ * A host without an agent, such as a target of Prometheus, gets its heartbeats from a forwarder: the broker or dashboard that takes its samples.
+ * This adds the time in which that forwarder could send none. Searching the host's series is worth it only if a heartbeat is missing.
+ */
 function lostAtTimer(ports: HostSessionPorts, host: HostId, context: HostSessionContext): LostTime {
   const lost = lostTimeOf(ports, host);
   const silentMs = ports.clock.monotonic() - context.beatAt;
@@ -126,7 +129,7 @@ function lostAtTimer(ports: HostSessionPorts, host: HostId, context: HostSession
   const ups = lastUps(ports.series(), host, ports.clock.now());
   // A lost forwarder does not excuse a host whose scrapes fail.
   if (ups.length > 0 && ups.every((up) => up === 0)) return { ...lost, forwarderLostAt: Number.NEGATIVE_INFINITY };
-  // Its forwarder sends heartbeats only for some minutes after each report.
+  // A job that sends samples once an hour, for example, has heartbeats only for some minutes after each time.
   if (!isBetweenReports(ports.hosts.get(host)?.jobs)) return lost;
   return { ...lost, delayedMs: lost.delayedMs + silentMs, deafMs: lost.deafMs + silentMs };
 }

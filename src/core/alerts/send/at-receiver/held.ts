@@ -34,7 +34,6 @@ interface Question {
 }
 
 interface HoldRule {
-  readonly name: string;
   /** `send`: the receiver gets the alert itself. `hold`: it gets only the messages about the root. */
   readonly verdict: 'send' | 'hold';
   readonly applies: (question: Question, state: SendState) => boolean;
@@ -57,7 +56,6 @@ function sendersOf({ hold: { root }, name }: Question, state: SendState): readon
 
 /** An Alertmanager, for example, gets every alert, and holds them back by its own rules. */
 const receiverManagesAlerts: HoldRule = {
-  name: 'the receiver manages alerts itself',
   verdict: 'send',
   applies({ name }, { receivers }) {
     const receiver = receivers.get(name);
@@ -70,7 +68,6 @@ const receiverManagesAlerts: HoldRule = {
  * site or a check still fails, the receiver must get that alert.
  */
 const stillFailsAfterEnd: HoldRule = {
-  name: 'a site or a check still fails after the end of the root was told',
   verdict: 'send',
   applies: ({ alert, hold, name }, state) =>
     outlastsRoot(hold, state) &&
@@ -81,7 +78,6 @@ const stillFailsAfterEnd: HoldRule = {
 
 /** A root that has ended sends no reminders. So `repeatMs` after the last message about it, the alert is sent in place of one. */
 const reminderIsDue: HoldRule = {
-  name: 'a reminder is due, and the root has ended',
   verdict: 'send',
   applies({ alert, hold, name }, state) {
     const { root } = hold;
@@ -94,21 +90,18 @@ const reminderIsDue: HoldRule = {
 
 /** No update of the root names an alert that was sent itself. So if the receiver has refused that message, it must be tried again. */
 const ownMessageWasRefused: HoldRule = {
-  name: 'the receiver has refused the message about the alert',
   verdict: 'send',
   applies: ({ alert, hold, name, isOwed }) => isRefusedBy(alert, name) && isOwed && isBuiltIn(hold),
 };
 
 /** An offline host sends no samples, so a reminder of one of its alerts would have no news. */
 const knownAndHostOffline: HoldRule = {
-  name: 'its host is offline, and the receiver knows the alert',
   verdict: 'hold',
   applies: ({ alert, hold, name }) => hold.row.isOwnHost === true && alert.notified.includes(name),
 };
 
 /** The two are one outage. If a message has named the alert, an acknowledgement of the root after the alert began covers both. */
 const acknowledgedWithRoot: HoldRule = {
-  name: 'it was acknowledged with the root',
   verdict: 'hold',
   applies({ alert, hold, name }, { duty, inhibitor }) {
     const { root } = hold;
@@ -121,15 +114,14 @@ const acknowledgedWithRoot: HoldRule = {
   },
 };
 
+/** A message about the root has named it, or the receiver need not learn of it. */
 const nothingIsOwed: HoldRule = {
-  name: 'a message about the root has named it, or the receiver need not learn of it',
   verdict: 'hold',
   applies: ({ isOwed }) => !isOwed,
 };
 
 /** The invariant. For example, the root is silenced, or its route is muted. */
 const rootCannotNameIt: HoldRule = {
-  name: 'no message about the root is going to name it',
   verdict: 'send',
   applies(question, state) {
     const { alert, hold, name } = question;
@@ -143,15 +135,14 @@ const rootCannotNameIt: HoldRule = {
   },
 };
 
+/** The receiver knows the alert, or it is not critical. */
 const canWait: HoldRule = {
-  name: 'the receiver knows the alert, or it is not critical',
   verdict: 'hold',
   applies: ({ alert, name }) => alert.notified.includes(name) || !isCritical(alert),
 };
 
 /** A critical alert waits for `outageMs` at most, unless a message that names it is on its way. The root may stay pending, for example. */
 const waitedTooLong: HoldRule = {
-  name: 'it has waited too long for a message about the root',
   verdict: 'send',
   applies(question, state) {
     const { alert, name } = question;
@@ -163,7 +154,6 @@ const waitedTooLong: HoldRule = {
 
 /** An alert that ends while it is only delayed is still told (../stages.ts). A user who has written an inhibition does not want that. */
 const inhibitedByUser: HoldRule = {
-  name: "a user's inhibition holds it",
   verdict: 'hold',
   applies: ({ hold }) => !isBuiltIn(hold),
 };
