@@ -52,9 +52,10 @@ export function createFeedTurns({ options, feeds, delivery, pump, status, clock,
     if (!status.isSinkFull()) delivery.addClusterEvents();
     let bytes = 0;
     if (!status.isSinkFull() || skipsRows) {
+      const inTurn = rotate(chosen);
       // Only LATEST can have a maximum rate.
-      bytes = skipsRows || options.rateHz > 0 ? delivery.sendNewest(rotate(chosen)) : delivery.sendAll(rotate(chosen));
-      readMore(rotate(chosen));
+      bytes = skipsRows || options.rateHz > 0 ? delivery.sendNewest(inTurn) : delivery.sendAll(inTurn);
+      readMore(inTurn);
     }
     if (!status.isOver()) reportProgress(chosen);
     if (options.until !== null && hasReachedEnd()) tell({ type: 'closed' });
