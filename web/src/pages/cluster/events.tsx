@@ -22,7 +22,7 @@ export function Events(props: { data: ClusterData }) {
       <header>
         <h2>Recent events</h2>
       </header>
-      <ol class="events">
+      <ol class="events" tabindex="0" aria-label="Events of the cluster">
         <For each={gathered(events())} fallback={<li class="muted">{isKnown() ? 'Nothing yet.' : 'Not known.'}</li>}>
           {({ at, text, tone }) => (
             <li data-tone={tone}>
