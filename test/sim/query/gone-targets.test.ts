@@ -211,7 +211,7 @@ test('nothing keeps a target that is gone: no subscription, no writer of Redis, 
   await world.advance(1_000);
   await runPods(world, ['pod-1']);
   await world.advance(3_000);
-  for (const file of ['conflation', 'local-feed', 'selection', 'shard-writer'])
+  for (const file of ['conflation', 'local-feed', 'selection', 'host-positions'])
     assert.match((await keptBy()).join(), `/${file}.`);
   await passHours(world, 12, 8);
   await runPods(world, ['pod-2']);
