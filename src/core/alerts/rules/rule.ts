@@ -243,8 +243,12 @@ export function checkPromql(text: string, isLenient: boolean): string {
 
 export const notVector = (type: string): string => `the query gives a ${type}; a rule needs one value for each series`;
 
+/** An alert about high use waits long before it begins. Its end must not be as late. */
+const USE_RECOVERY_MS: Millis = 2 * 60_000;
+
 /** The time for which the condition must be over before an alert ends. */
-export const recoveryMs = (rule: Rule): Millis => rule.prometheus?.keepFiringMs ?? Math.max(rule.forMs, rule.staysMs);
+export const recoveryMs = ({ prometheus, forMs, staysMs, isAboutUse }: Rule): Millis =>
+  prometheus?.keepFiringMs ?? Math.max(isAboutUse ? Math.min(forMs, USE_RECOVERY_MS) : forMs, staysMs);
 
 /** True if the alerts of a rule are sent to this receiver. @param rule undefined if it was deleted. */
 export const isSentTo = (rule: Pick<Rule, 'to'> | undefined, receiver: string): boolean =>
