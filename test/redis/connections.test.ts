@@ -205,7 +205,10 @@ test('Redis refuses nothing to the documented user, with Sentinels and in a Clus
 test('a URL with the scheme of another kind of server names the right one', async () => {
   const { url } = keep(await startRedis());
   assert.match(await reasonAt(`${url.replace('redis:', 'redis+sentinel:')}/main`), 'not a Sentinel; write redis://');
-  assert.match(await reasonAt(url.replace('redis:', 'redis+cluster:')), 'not a node of a Redis Cluster; write redis://');
+  assert.match(
+    await reasonAt(url.replace('redis:', 'redis+cluster:')),
+    'not a node of a Redis Cluster; write redis://',
+  );
   const sentinel = /\/\/([^,/]+)/.exec(keep(await startSentinels()).url)?.[1];
   assert.match(await reasonAt(`redis://${sentinel}`), 'is a Sentinel; write redis+sentinel://');
   const replica = keep(await startCluster()).servers[3];
