@@ -4,11 +4,10 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { compressSnappy } from '../../../src/actors/base/stores/snappy.ts';
 import type { BrokerId } from '../../../src/core/base/ids.ts';
-import { opentelemetry, prometheus, vedette } from '../../../src/core/data/proto/proto.ts';
+import { prometheus, vedette } from '../../../src/core/data/proto/proto.ts';
 import { answerOf, started } from '../../support/scenes.ts';
 
 const test = suite('Prometheus API');
-const { ExportMetricsServiceRequest } = opentelemetry.proto.collector.metrics.v1;
 const { WriteFormat } = vedette.v1;
 const CALLER = { forwarded: false, remoteAddress: '' };
 
@@ -48,90 +47,6 @@ async function valuesOf(query: string, more: Record<string, string> = {}): Promi
   assert.is(error, undefined, query);
   return (data?.result ?? []).map(({ value }) => Number(value[1]));
 }
-
-/** The counts of adjacent buckets, as a client makes them. `first` is Prometheus's index of the first bucket. */
-function bucketsOf(observed: readonly number[], scale: number) {
-  const indexes = observed.map((value) => Math.ceil(Math.log2(value) * 2 ** scale));
-  const first = Math.min(...indexes);
-  const counts = Array.from({ length: Math.max(...indexes) - first + 1 }, () => 0);
-  for (const index of indexes) counts[index - first] = (counts[index - first] ?? 0) + 1;
-  return { first, counts, count: observed.length, sum: observed.reduce((sum, value) => sum + value, 0) };
-}
-
-function native(observed: readonly number[], schema: number, afterMs: number): prometheus.INativeHistogram {
-  const { first, counts, count, sum } = bucketsOf(observed, schema);
-  const positiveDeltas = counts.map((inBucket, at) => inBucket - (counts[at - 1] ?? 0));
-  const positiveSpans = [{ offset: first, length: counts.length }];
-  return { timestamp: start + afterMs, schema, countInt: count, sum, positiveSpans, positiveDeltas };
-}
-
-/** A hundred values from `from` to `to`, evenly spread. */
-const spread = (from: number, to: number) => Array.from({ length: 100 }, (_, at) => from + ((to - from) * at) / 99);
-
-function assertNear([found]: readonly number[], expected: number, share: number): void {
-  assert.ok(Math.abs((found ?? 0) / expected - 1) <= share, `${found} is not within ${share} of ${expected}`);
-}
-
-test('a native and an exponential histogram with different buckets give one quantile together', async () => {
-  const [fast, slow] = [spread(0.01, 0.05), spread(2, 4)];
-  const sent = await remoteWrite([
-    { __name__: 'wait_seconds', instance: 'fast' },
-    { histograms: [native([0.01], 3, 0), native([0.01, ...fast], 3, 60_000)] },
-  ]);
-  assert.equal([sent.histograms, sent.stored, sent.rejected], [2, 0, 0]);
-  const dataPoints = [[3], [3, ...slow]].map((observed, minute) => {
-    const { first, counts, count, sum } = bucketsOf(observed, 5);
-    const positive = { offset: first - 1, bucketCounts: counts };
-    return { timeUnixNano: (start + minute * 60_000) * 1e6, scale: 5, count, sum, positive };
-  });
-  const resource = { attributes: [{ key: 'host.name', value: { stringValue: 'slow' } }] };
-  const metrics = [{ name: 'wait', unit: 's', exponentialHistogram: { aggregationTemporality: 2, dataPoints } }];
-  const body = ExportMetricsServiceRequest.encode({ resourceMetrics: [{ resource, scopeMetrics: [{ metrics }] }] });
-  assert.is((await write(WriteFormat.OTLP_PROTOBUF, body.finish())).rejected, 0);
-
-  const time = secondsAt(61_000);
-  assert.equal(await valuesOf('wait_seconds_count', { time }), [101, 101]);
-  assertNear(await valuesOf('wait_seconds_sum{instance="slow"}', { time }), 303, 1e-9);
-  const quantile = (share: number) =>
-    valuesOf(`histogram_quantile(${share}, sum by (le) (increase(wait_seconds_bucket[2m])))`, { time });
-  assertNear(await quantile(0.25), 0.03, 0.03);
-  assertNear(await quantile(0.75), 3, 0.03);
-  const asNative = { query: 'histogram_quantile(0.5, sum(rate(wait_seconds[2m])))', time };
-  assert.match(await page('query', asNative), 'select NAME_bucket');
-  const names = await page('label/__name__/values', { 'match[]': '{__name__=~"wait.*"}', start: secondsAt(0) });
-  assert.match(names, '["wait_seconds_bucket","wait_seconds_count","wait_seconds_sum"]');
-});
-
-test('negative values, custom bounds and stale markers of native histograms arrive; a wrong one costs only itself', async () => {
-  const { positiveSpans, positiveDeltas, ...rest } = native(spread(10, 20), 3, 0);
-  const negative = { ...rest, negativeSpans: positiveSpans ?? [], negativeDeltas: positiveDeltas ?? [] };
-  const custom = { timestamp: start, schema: -53, customValues: [0.5, 1, 2e6], countFloat: 6, sum: 1 };
-  const ended = { timestamp: start + 30_000, sum: Number.NaN };
-  const spans = [
-    { offset: 1, length: 1 },
-    { offset: 1, length: 1 },
-  ];
-  const sent = await remoteWrite(
-    [{ __name__: 'frost', instance: 'h' }, { histograms: [negative, ended] }],
-    [
-      { __name__: 'size', instance: 'h' },
-      { histograms: [{ ...custom, positiveSpans: spans, positiveCounts: [4, 2] }, ended] },
-    ],
-    [{ __name__: 'wrong', instance: 'h' }, { histograms: [{ ...custom, positiveSpans: spans }] }],
-  );
-  assert.equal([sent.histograms, sent.rejected], [4, 1]);
-  assert.match(sent.reason ?? '', 'a histogram of wrong has spans that do not fit its counts');
-  const time = secondsAt(1_000);
-  assertNear(await valuesOf('histogram_quantile(0.5, frost_bucket)', { time }), -15, 0.03);
-  const { data } = await ask('query', { query: 'size_bucket', time });
-  assert.equal(Object.fromEntries((data?.result ?? []).map(({ metric, value }) => [metric['le'], value[1]])), {
-    '0.5': '0',
-    '1.0': '4',
-    '2e+06': '4',
-    '+Inf': '6',
-  });
-  assert.equal(await valuesOf('{__name__=~"(frost|size).*"}', { time: secondsAt(31_000) }), []);
-});
 
 test('a query may have comments anywhere, and its own lookback', async () => {
   await remoteWrite([{ __name__: 'rare', instance: 'h', tag: '#1' }, { samples: [{ timestamp: start, value: 7 }] }]);

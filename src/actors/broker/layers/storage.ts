@@ -107,6 +107,7 @@ function startIntakes({ base, cluster }: Below, router: Gatherer, room: BrokerIn
     config: () => control.config,
     clock: broker.clock,
     heapBytes: broker.heapBytes,
+    hasNewFormats: () => control.features.has('release-0.7'),
     room,
     address: broker.grpcAddress,
     shardOf: (host) => directory.shardOf(host),

@@ -1,6 +1,7 @@
 // Lists of label names or values. They travel as selections of series, and each name or value of the answer is a series with that one label.
 import { invalidArgument } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
+import { PART_LABEL } from '../../../core/data/histograms/parts.ts';
 import { labelTexts } from '../../../core/data/prometheus/selector.ts';
 import { instanceOf } from '../../../core/data/prometheus/series.ts';
 import type { FoundSeries } from '../../../core/data/promql/codec.ts';
@@ -22,6 +23,7 @@ export async function readLabelList(request: HostSeriesRequest): Promise<FoundSe
   }
   await addHostSeries(request, {
     listsOnly: true,
+    hold() {},
     *add(host, labels) {
       add(labelTexts({ ...labels, ...instanceOf(host) }, name));
       yield 100;
@@ -29,6 +31,8 @@ export async function readLabelList(request: HostSeriesRequest): Promise<FoundSe
   });
   const listed = await reader.labels(shards, { selector, signal, ...rangeOf(selection) }, name, pace);
   for await (const batch of listed.batches) add(batch);
+  if (name === null) texts.delete(PART_LABEL);
+  else if (name === PART_LABEL) texts.clear();
   const none = { values: new Float64Array(0), has: new Uint8Array(0) };
   const series = Array.from(texts, (text) => ({ labels: name === null ? { [text]: '' } : { [name]: text }, ...none }));
   return { series, missingThroughMs: listed.missingThroughMs(), isThinned: false };

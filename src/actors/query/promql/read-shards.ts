@@ -6,6 +6,7 @@ import { invalidArgument, type VedetteError } from '../../../core/base/errors.ts
 import type { HostId, Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { firstAtLeast } from '../../../core/data/history/series-runs.ts';
+import { partOf } from '../../../core/data/histograms/parts.ts';
 import { selectSeries } from '../../../core/data/prometheus/selector.ts';
 import { instanceOf } from '../../../core/data/prometheus/series.ts';
 import type { FoundSeries } from '../../../core/data/promql/codec.ts';
@@ -26,6 +27,7 @@ import { isLabelList } from './list-selections.ts';
 import { createPartialAggregates, type PartialAggregates } from './partial-aggregates.ts';
 import { createPartialRanks } from './partial-ranks.ts';
 import { GUESS_LEAD_MS, rangeOf, samplesFor, selectSummarized } from './thinning.ts';
+import { addWholeSeries } from './whole-series.ts';
 import { cutText } from '../../../core/base/text/cut-text.ts';
 
 /** Rows go on leaving memory while a query pauses. */
@@ -39,6 +41,7 @@ export interface ReadShardsPorts {
 export interface ShardsResult extends FoundSeries {
   /** True if the selection may be reused, and each of its steps follows from the stored samples in its own window. */
   readonly mayKeep: boolean;
+  readonly hasHistograms?: boolean;
   /** The samples that were read: of all series, and of the one that had most. */
   readonly cost: { readonly samples: number; readonly longest: number };
 }
@@ -85,6 +88,7 @@ async function readInParts(request: HostSeriesRequest): Promise<ShardsResult | n
   const older = await readSteps({ ...request, selection: { ...selection, steps: { ...steps, count } } }, true);
   // If the files lack samples that memory still has, a read of the whole range gives a more complete answer.
   if ((older.missingThroughMs ?? afterMs) > afterMs) return null;
+  if (older.hasHistograms === true) return null;
   const kept = await runPaced(keyedSeries(older.series), pace);
   const added = await runPaced(keyedSeries(newer.series), pace);
   if (kept === null || added === null) return null;
@@ -107,12 +111,36 @@ async function readSteps(request: HostSeriesRequest, prefersFiles = false): Prom
   const read: SeriesSet<HostSeries> & Partial<Pick<SampleSet, 'isEstimate'>> = results.listsOnly
     ? await reader.series(shards, { selector, signal, ...rangeOf(selection) }, pace)
     : await reader.windows(shards, { reduced: windowsOf(selection), ...query }, pace);
-  for await (const batch of read.batches) await runPaced(addAll(batch), pace);
+  for await (const batch of read.batches) {
+    if (batch.some((series) => partOf(series) !== undefined)) return readWithHistograms(request);
+    await runPaced(addAll(batch), pace);
+  }
   const missingThroughMs = read.missingThroughMs();
   const isThinned = ofHosts.isEstimate || read.isEstimate?.() === true;
   const isExact = missingThroughMs === null && !isThinned;
   const mayKeep = isExact && results.mayKeep() && !(await runPaced(matchesEither(selector), pace));
   return { series: await runPaced(results.series(), pace), missingThroughMs, isThinned, mayKeep, cost: results.cost };
+}
+
+/** Begins anew when the first histogram turns up, because a series that was added already may have histograms at other times. */
+async function readWithHistograms(request: HostSeriesRequest): Promise<ShardsResult> {
+  const { shards, selection, selector, reader, pace, signal } = request;
+  const results = createResults({ ...selection, grouping: undefined }, lastRowsOf(reader, shards));
+  const ofHosts = await addHostSeries(request, results);
+  const read: SeriesSet<HostSeries> & Partial<Pick<SampleSet, 'isEstimate'>> = results.listsOnly
+    ? await reader.series(shards, { selector, signal, ...rangeOf(selection) }, pace)
+    : await reader.samples(shards, { selector, signal, ...samplesFor(selection) }, pace);
+  await addWholeSeries(read, results, pace);
+  const isThinned = ofHosts.isEstimate || read.isEstimate?.() === true;
+  const series = await runPaced(results.series(), pace);
+  return {
+    series,
+    missingThroughMs: read.missingThroughMs(),
+    isThinned,
+    mayKeep: false,
+    hasHistograms: true,
+    cost: results.cost,
+  };
 }
 
 const NO_COST = { samples: 0, longest: 0 };
@@ -129,6 +157,8 @@ export interface Results {
   readonly listsOnly: boolean;
   /** @throws VedetteError INVALID_ARGUMENT at a limit. */
   add(host: HostId, labels: Labels, samples: SummarizedSamples): Work<void>;
+  /** Counts samples that were read, and wait to be added. @throws like `add`. */
+  hold(samples: number): void;
 }
 
 /** Returns a function for the time of a host's newest row. That is Infinity if the host is offline or has no rows, because then all its series have ended. */
@@ -202,6 +232,10 @@ function createResults(selection: Selection, lastRowTime: (host: HostId) => Mill
     listsOnly: selection.fn === 'series',
     cost,
     mayKeep: () => mayKeep,
+    hold(samples) {
+      cost.samples += samples;
+      checkLimits();
+    },
     *series() {
       return groups === null ? found : yield* groups.series();
     },
@@ -223,7 +257,14 @@ function createResults(selection: Selection, lastRowTime: (host: HostId) => Mill
         // Copies, because the arrays of a whole slice would stay in memory otherwise.
         const [times, numbers] = [all.times.slice(first), all.values.slice(first)];
         const has = new Uint8Array(times.length).fill(1);
-        series = found.push({ labels: { ...labels, ...instanceOf(host) }, values: numbers, times, has });
+        const histograms = all.histograms?.slice(first);
+        series = found.push({
+          labels: { ...labels, ...instanceOf(host) },
+          values: numbers,
+          times,
+          has,
+          ...(histograms && { histograms }),
+        });
         values += times.length;
         yield 100 + times.length;
       }

@@ -130,12 +130,17 @@ class SampleRead {
         );
         this.#batchSamples += times.length;
         if (this.#batch.length < BATCH_SERIES && this.#batchSamples < BATCH_SAMPLES) continue;
-        yield this.#batch;
-        this.#batch = [];
-        this.#batchSamples = 0;
+        yield this.#takeBatch();
       }
       this.missingThroughMs = later(this.missingThroughMs, missingAt(host, owed));
     }
+  }
+
+  #takeBatch(): readonly HostSamples[] {
+    const batch = this.#batch;
+    this.#batch = [];
+    this.#batchSamples = 0;
+    return batch;
   }
 
   async *#joined(hosts: readonly FoundHost[], asked: StoreQuery, inFiles: SelectedInFiles): Batches {
@@ -144,6 +149,7 @@ class SampleRead {
     for (const id of inFiles.hosts) {
       const host = left.get(id) as FoundHost;
       left.delete(id);
+      if (this.#batch.length > 0) yield this.#takeBatch();
       const joining = await runPaced(this.#joining(host, asked, inFiles.floorOf() === null), this.#pace);
       for await (const batch of inFiles.seriesOf(id)) yield await runPaced(this.#join(batch, joining), this.#pace);
       yield* this.#fromMemory([host], owed, joining);

@@ -95,7 +95,7 @@ export interface HostWindows extends HostSeries {
 
 /** Series that are read while the caller iterates. A caller that leaves the loop ends the read. */
 export interface SeriesSet<Series> {
-  /** Can be iterated once. */
+  /** Can be iterated once. Those of `series` and `samples` have all series of a host in a row. */
   readonly batches: AsyncIterable<readonly Series[]> | Iterable<readonly Series[]>;
   /** Rows up to this time may be missing; null if none are. Call it after the last batch. */
   missingThroughMs(): Millis | null;

@@ -23,7 +23,7 @@ export interface BrokerIntake extends SampleIntake {
   takeHeartbeats(): HostHeartbeat[];
 }
 
-export interface BrokerIntakePorts extends OldSamplePorts, Pick<SampleIntakePorts, 'definitions'> {
+export interface BrokerIntakePorts extends OldSamplePorts, Pick<SampleIntakePorts, 'definitions' | 'hasNewFormats'> {
   readonly address: string;
   readonly router: Gatherer;
   readonly shardOf: (host: HostId) => ShardId;

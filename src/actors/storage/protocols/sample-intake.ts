@@ -18,6 +18,7 @@ import { SampleBatch } from '../../../core/data/protocols/sample-batch.ts';
 import { SeriesBlocks } from '../../../core/data/protocols/series-blocks.ts';
 import { snappyLength } from '../../../core/data/protocols/snappy.ts';
 import { MalformedMessage } from '../../../core/data/protocols/wire-reader.ts';
+import { needsFormat } from '../../../core/features/control/features.ts';
 import type { DefinitionPool } from '../../../core/data/series/definition-pool.ts';
 import { sizeText } from '../../../core/base/text/units.ts';
 import type { Work } from '../../../core/base/work.ts';
@@ -76,6 +77,8 @@ export interface SampleIntakePorts {
   readonly random: Random;
   /** The limit of this process's heap, if it is known. */
   readonly heapBytes?: number | undefined;
+  /** False while older brokers are in the cluster, or may come back. */
+  readonly hasNewFormats?: () => boolean;
 }
 
 interface Taken extends Refusal {
@@ -100,6 +103,8 @@ interface Request {
 const { REMOTE_WRITE_1, REMOTE_WRITE_2, OTLP_PROTOBUF, OTLP_JSON } = vedette.v1.WriteFormat;
 const { requestBytesMax, waitingBytesMax, waitingSamplesMax, sweepEveryMs, largeBytes, cacheBytesMax, heapShare } =
   limits.protocols;
+
+const needsNewFormats = (what: string): string => needsFormat('release-0.7', 'body', what).message;
 
 /** `waitingBytesMax` limits the requests that wait. */
 const oneAtATime = () => createQueryQueue({ atOnce: 1, waitingMax: Number.POSITIVE_INFINITY });
@@ -151,19 +156,18 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
     waiting.bytes += request.bytes;
     try {
       const times = request.times ?? sink.acceptedTimes();
-      const batch = new SampleBatch({ blocks, times, checkHost: request.checkHost, newBytesMax });
+      const heldFormat = ports.hasNewFormats?.() === false ? needsNewFormats : undefined;
+      const batch = new SampleBatch({ blocks, times, checkHost: request.checkHost, newBytesMax, heldFormat });
       const records = await readInTurn(request, batch, own.signal);
-      counted = batch.accepted;
+      counted = batch.accepted + batch.parts;
       waiting.samples += counted;
       const { rejected, reason } = batch;
       const refused = await sink.store(records, own.signal, request.sender);
       // The shards do not say which samples they have refused, so these count against the histograms last.
-      const { count, samples: ofHistograms } = batch.histograms;
-      const stored = counted - ofHistograms - refused.samples;
-      const histograms = stored >= 0 ? count : Math.floor(count * (1 + stored / ofHistograms));
+      const stored = batch.accepted - refused.samples;
       return {
         stored: Math.max(0, stored),
-        histograms,
+        histograms: batch.histograms + Math.min(0, stored),
         warning: batch.warning,
         samples: rejected + refused.samples,
         reason: reason || refused.reason,

@@ -38,13 +38,16 @@ export const protocols = {
   /** OTLP requests that take more memory than this when they are decoded are read one at a time. Smaller ones do not wait for them. */
   largeBytes: 8 * MIB,
   /**
-   * A native histogram becomes about a hundred samples. This limit on them allows the 10,000 histograms of a large request by Prometheus. Above it, the
+   * A native histogram becomes a sample for each used bucket. This limit on them allows the 10,000 histograms of a large request by Prometheus. Above it, the
    * request gets the status 413. It also applies to the explicit buckets and the quantiles of OTLP.
    */
   histogramSamplesPerRequestMax: 2_000_000,
-  /** The size of one native histogram, and its bounds if it has its own. Clients keep 160 buckets by default. A larger one is rejected. */
+  /**
+   * The size of one native histogram, and its parts: one for each used bucket, and up to four more. Clients keep 160 buckets by default.
+   * A larger one is rejected. With labels of more than 75 bytes, fewer parts fit into the room for the definitions of a host's row.
+   */
   histogramBytesMax: 256 * KIB,
-  histogramBoundsMax: 1_000,
+  histogramPartsMax: 2_900,
   /** Samples and bodies that wait for the brokers. At a limit, further requests are refused with UNAVAILABLE, and the sender tries again. */
   waitingSamplesMax: 500_000,
   waitingBytesMax: 64 * MIB,

@@ -19,7 +19,7 @@ export const TRAILER_BYTES = 8;
 export const CHECKSUM_BYTES = 4;
 export const PAGE_ROWS_MAX = 1024;
 
-/** The kinds of chunks. 3 is reserved for native histograms. */
+/** The kinds of chunks. */
 export const SAMPLES = 0;
 /** The samples that only PromQL sees: NaN, stale markers, and values that replace one of an earlier file. */
 export const MARKS = 1;

@@ -8,7 +8,7 @@ import type { Millis } from '../../base/ids.ts';
 import { typeOf } from './check.ts';
 import { Evaluator } from './evaluator/evaluator.ts';
 import { joinEqual } from './label-functions.ts';
-import { type Labels, type Samples, type StepSeries, stepsBetween } from './samples.ts';
+import { type Histograms, type Labels, type Samples, type StepSeries, stepsBetween } from './samples.ts';
 import type { Selection } from './select.ts';
 import { type Expr, withoutParens } from './syntax.ts';
 import type { Warning } from './warnings.ts';
@@ -19,6 +19,7 @@ export interface SelectedSeries {
   readonly values: Float64Array;
   /** 1 for each step that has a value. */
   readonly has: Uint8Array;
+  readonly histograms?: Histograms | undefined;
   /** The times of the samples, if the selection asks for all of them. */
   readonly times?: Float64Array;
   /** Set if this is the aggregate of some series of a group (`Selection.grouping`): how many of them have a value at each step. */

@@ -2,6 +2,7 @@
 import { invalidArgument, type VedetteError } from '../../base/errors.ts';
 import type { Millis } from '../../base/ids.ts';
 import { limits } from '../../base/limits.ts';
+import type { NativeHistogram } from '../histograms/native-histogram.ts';
 import { each, mapped, sorted, type Work } from '../../base/work.ts';
 
 const { labelsLengthMax, valuesMax, heldValuesMax } = limits.promql;
@@ -9,12 +10,16 @@ const { labelsLengthMax, valuesMax, heldValuesMax } = limits.promql;
 /** Includes the name of the metric, as `__name__`. */
 export type Labels = Readonly<Record<string, string>>;
 
+/** The native histograms of a series, at the same positions as its `values`, which are NaN there. A series without any has no such list. */
+export type Histograms = readonly (NativeHistogram | undefined)[];
+
 export interface Samples {
   /** Milliseconds since 1970, ascending. */
   readonly times: Float64Array;
   readonly values: Float64Array;
   /** The times at which the series ended, ascending. From then on, it has no value until its next sample. */
   readonly ends?: Float64Array;
+  readonly histograms?: Histograms | undefined;
 }
 
 /** The steps of a query: `count` times from `startMs` on. */
@@ -29,6 +34,7 @@ export interface StepSeries {
   readonly values: Float64Array;
   /** 1 for each step that has a value. NaN is a value, too. */
   readonly has: Uint8Array;
+  readonly histograms?: Histograms | undefined;
   /** True if only the name that it has lost told it from another series. */
   readonly isDuplicate?: boolean;
   /** As in `SelectedSeries` (evaluate.ts). Only the aggregation that asked for it sees such a series. */

@@ -6,7 +6,7 @@ import { SLICE, type Work } from '../../base/work.ts';
 import type { Grouping } from './aggregate.ts';
 import { firstAfter } from './first-after.ts';
 import { RANGE_FUNCTIONS, unitsPerSample, type Window } from './range-functions.ts';
-import { type Samples, type Steps, timeOf, tooManySteps } from './samples.ts';
+import { type Histograms, type Samples, type Steps, timeOf, tooManySteps } from './samples.ts';
 import type { Matcher } from './syntax.ts';
 
 /** The samples or values that a selector needs of each series that it matches. */
@@ -45,6 +45,7 @@ export function spanOf({ steps, atMs, offsetMs, rangeMs }: Selection): {
 export interface Selected {
   readonly values: Float64Array;
   readonly has: Uint8Array;
+  readonly histograms?: Histograms | undefined;
 }
 
 export const noValues = ({ count }: Steps): Selected => ({

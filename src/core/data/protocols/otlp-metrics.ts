@@ -2,7 +2,7 @@
 //
 //   labels        the attributes of the data point, and the labels of its resource (otlp-resources.ts)
 //   histogram     request.duration, in seconds ─▶ request_duration_seconds_bucket{le=…}, …_sum and …_count, as in Prometheus
-//   exponential   the same, with the bounds of classic-buckets.ts
+//   exponential   request_duration_seconds, as a native histogram
 //   target_info   1, with the attributes of the resource
 import type { SeriesDefinition, SeriesKind } from '../model/frame.ts';
 import { problemWithInstance } from '../model/label-check.ts';
@@ -15,7 +15,8 @@ import { prometheusName } from '../prometheus/names.ts';
 import { opentelemetry } from '../proto/proto.ts';
 import { STALE } from '../series/sample-record.ts';
 import type { Work } from '../../base/work.ts';
-import { classicBuckets, type ClassicHistogram, type ExponentialBucket } from './classic-buckets.ts';
+import type { Buckets, NativeHistogram } from '../histograms/native-histogram.ts';
+import { checkedHistogram } from './histogram-message.ts';
 import { type Attributes, attributesOf, type Resource, resourcesOf, unitsOf } from './otlp-resources.ts';
 import { scopeLabelsOf } from './otlp-scopes.ts';
 import { type Report, ReportDraft, type ReportedSeries } from './reported-series.ts';
@@ -43,8 +44,8 @@ interface Distribution extends DataPoint {
 type Sample = readonly [series: Named, value: number, more?: Labels];
 
 const NO_RECORDED_VALUE = 1;
-/** SDKs use -10 to 20. Beyond this, a double cannot tell buckets apart. */
-const SCALE_MAX = 52;
+/** Prometheus gives this threshold to a histogram that names none. */
+const ZERO_THRESHOLD = 1e-128;
 const NANOS_PER_MS = 1e6;
 /** `target_info` has one sample in this time. PromQL looks back five times as far. */
 const INFO_EVERY_MS = 60_000;
@@ -147,14 +148,14 @@ class ResourceReader {
       yield* this.#add(point, [...quantiles, ...totals(metric, point)]);
     }
     for (const point of exponentialHistogram?.dataPoints ?? []) {
-      const scale = point.scale ?? 0;
-      if (Math.abs(scale) > SCALE_MAX) {
-        this.#draft.reject(1, `a data point of ${name} has the scale ${scale}; use -10 to 20`);
+      const native = isStale(point) ? null : checkedHistogram(nativeOf(point));
+      if (typeof native === 'string') {
+        this.#draft.reject(1, `a data point of ${name} ${native}`);
         continue;
       }
       const ofSum = part(metric, '_sum');
       const whole = { ...ofSum, metric: ofSum.metric.slice(0, -'_sum'.length) };
-      yield* this.#add(point, [[whole, 0]], () => classicOf(whole.metric, point));
+      yield* this.#add(point, [[whole, 0]], native);
     }
   }
 
@@ -176,7 +177,7 @@ class ResourceReader {
   }
 
   /** Adds all samples of a point, or none. */
-  *#add(point: DataPoint, samples: readonly Sample[], histogram?: () => ClassicHistogram): Work<void> {
+  *#add(point: DataPoint, samples: readonly Sample[], histogram?: NativeHistogram | null): Work<void> {
     const { service, identity } = this.#resource;
     const own = { ...attributesOf(point.attributes), ...this.#scopeLabels.get(point) };
     const common = overlaid(identity, overlaid(service, own));
@@ -200,7 +201,7 @@ class ResourceReader {
         times: [time],
         values,
         isUncounted: all.length > 0,
-        ...(histogram && { histogram }),
+        ...(histogram !== undefined && { histogram }),
       });
     }
     for (const series of all) this.#draft.series.push(series);
@@ -229,24 +230,22 @@ const labelsOf = (some: Labels, more: Labels = {}): Labels =>
   );
 
 /** OTLP numbers a bucket by its lower bound, and Prometheus by its upper one. */
-const indexed = (buckets?: opentelemetry.proto.collector.metrics.v1.IBuckets | null): ExponentialBucket[] =>
-  (buckets?.bucketCounts ?? []).map((count, at) => [(buckets?.offset ?? 0) + at + 1, count]);
-
-function classicOf(
-  metric: string,
-  point: opentelemetry.proto.collector.metrics.v1.IIgnoredDataPoint,
-): ClassicHistogram {
-  const [positive, negative] = [indexed(point.positive), indexed(point.negative)];
-  const count = point.count ?? 0;
-  const buckets = classicBuckets(metric, {
-    scale: point.scale ?? 0,
-    positive,
-    negative,
-    zero: point.zeroCount ?? 0,
-    count,
-  });
-  return { count, sum: point.sum ?? (isStale(point) ? STALE : null), buckets, isStale: isStale(point), isGauge: false };
+function indexed(buckets?: opentelemetry.proto.collector.metrics.v1.IBuckets | null): Buckets {
+  const counts = buckets?.bucketCounts ?? [];
+  return { indexes: counts.map((_, at) => (buckets?.offset ?? 0) + at + 1), counts };
 }
+
+const nativeOf = (point: opentelemetry.proto.collector.metrics.v1.IIgnoredDataPoint): NativeHistogram => ({
+  schema: point.scale ?? 0,
+  count: point.count ?? 0,
+  sum: point.sum ?? 0,
+  zeroThreshold: point.zeroThreshold || ZERO_THRESHOLD,
+  zeroCount: point.zeroCount ?? 0,
+  positive: indexed(point.positive),
+  negative: indexed(point.negative),
+  bounds: [],
+  resetHint: 'unknown',
+});
 
 function totals(metric: Metric, point: Distribution): Sample[] {
   const count: Sample = [part(metric, '_count'), point.count ?? 0];

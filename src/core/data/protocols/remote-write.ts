@@ -3,16 +3,19 @@
 //   request ─┬─ a scrape with known series ─▶ scrape-shortcut.ts ──────────────────────────┬─▶ batch
 //            └─ any other ─▶ for each series: remote-write-labels.ts, then its samples ────┘
 import { checkCount } from '../../base/decoded-size.ts';
+import { describeError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
+import { sizeText } from '../../base/text/units.ts';
+import { prometheus } from '../proto/proto.ts';
 import { STALE } from '../series/sample-record.ts';
 import { SLICE, type Work } from '../../base/work.ts';
-import { readHistogram } from './native-histogram.ts';
+import { histogramFromMessage, isStaleMessage } from './histogram-message.ts';
 import { readSymbols, SeriesFinder } from './remote-write-labels.ts';
 import type { SampleBatch } from './sample-batch.ts';
 import { addScrape, readScrape, shapeOf } from './scrape-shortcut.ts';
 import type { KnownSeries } from './series-blocks.ts';
 import { isStale } from './stale-marker.ts';
-import { DELIMITED, FIXED64, tagOf, VARINT, WireReader } from './wire-reader.ts';
+import { DELIMITED, FIXED64, MalformedMessage, tagOf, VARINT, WireReader } from './wire-reader.ts';
 
 /** The tags that differ between the versions: of a series in a request, and of a native histogram in a series. */
 const TAGS = {
@@ -22,9 +25,8 @@ const TAGS = {
 const SAMPLE = tagOf(2, DELIMITED);
 const SAMPLE_VALUE = tagOf(1, FIXED64);
 const SAMPLE_TIME = tagOf(2, VARINT);
-const ENDED = { count: 0, sum: null, buckets: [], isStale: true, isGauge: false };
 
-const { seriesMax, histogramsMax } = limits.protocols;
+const { seriesMax, histogramsMax, histogramBytesMax } = limits.protocols;
 
 /** @param message the decompressed body. @throws MalformedMessage, and the errors of `batch`. */
 export function* readRemoteWrite(message: Uint8Array, version: 1 | 2, batch: SampleBatch): Work<void> {
@@ -105,7 +107,26 @@ function readSample(reader: WireReader, end: number, series: KnownSeries, batch:
     else reader.skip(tag, end);
   }
   if (time >= 2 ** 63) time -= 2 ** 64;
-  // Some senders end a native histogram with the marker of a float.
-  if (value === STALE && series.parts !== undefined) batch.addHistogram(series, time, ENDED);
   batch.add(series, time, value);
+}
+
+/** @returns the units of work. */
+function readHistogram(bytes: Uint8Array, series: KnownSeries, batch: SampleBatch): number {
+  const reject = (problem: string): number => {
+    batch.reject(1, `a histogram of ${series.shared.definition.metric} ${problem}`);
+    return 100 + bytes.length;
+  };
+  if (bytes.length > histogramBytesMax) return reject(`is larger than ${sizeText(histogramBytesMax)}, the maximum`);
+  const message = decodeHistogram(bytes);
+  const histogram = isStaleMessage(message) ? null : histogramFromMessage(message);
+  if (typeof histogram === 'string') return reject(histogram);
+  return bytes.length + batch.addHistogram(series, message.timestamp ?? 0, histogram);
+}
+
+function decodeHistogram(bytes: Uint8Array): prometheus.INativeHistogram {
+  try {
+    return prometheus.NativeHistogram.decode(bytes);
+  } catch (error) {
+    throw new MalformedMessage(`a histogram cannot be read: ${describeError(error)}`);
+  }
 }

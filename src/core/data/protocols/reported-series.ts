@@ -2,7 +2,7 @@
 import type { SeriesDefinition } from '../model/frame.ts';
 import type { HostId } from '../../base/ids.ts';
 import { problemWithSeries } from '../model/series-check.ts';
-import type { ClassicHistogram } from './classic-buckets.ts';
+import type { NativeHistogram } from '../histograms/native-histogram.ts';
 
 export { hostIdFrom } from '../../base/instances.ts';
 
@@ -15,8 +15,8 @@ export interface ReportedSeries {
   readonly values: readonly number[];
   /** True if its samples do not count when they are refused. OTLP counts data points, and one point may become many series. */
   readonly isUncounted?: boolean;
-  /** Replaces the only value. It is a function, because the buckets of a whole request would take much memory. */
-  readonly histogram?: () => ClassicHistogram;
+  /** Replaces the only value. Null is the stale marker of a histogram. */
+  readonly histogram?: NativeHistogram | null;
 }
 
 /** The series of a request, and the number of samples that were rejected. */

@@ -1,4 +1,5 @@
 // The samples of one request, on their way from a parser to records (`SampleRecord` in frame.ts). It counts those that cannot be stored.
+import { cached } from '../../base/cached.ts';
 import { tooLargeBody } from '../../base/decoded-size.ts';
 import type { SampleRecord, Schema, SeriesDefinition } from '../model/frame.ts';
 import { type AcceptedTimes, type InternSchema, problemWithTime } from '../model/frame-check.ts';
@@ -7,10 +8,11 @@ import type { HostId, Millis } from '../../base/ids.ts';
 import { instanceName, NO_HOST } from '../../base/instances.ts';
 import { limits } from '../../base/limits.ts';
 import { definitionHash } from '../series/definition-map.ts';
-import { isMeasured } from '../series/sample-record.ts';
+import { isMeasured, STALE } from '../series/sample-record.ts';
 import { sizeText } from '../../base/text/units.ts';
 import { each, mapped, SLICE, sorted, type Work } from '../../base/work.ts';
-import { type ClassicHistogram, definitionOfPart, partsOf } from './classic-buckets.ts';
+import type { NativeHistogram } from '../histograms/native-histogram.ts';
+import { COUNT_PART, PART_LABEL, partOf, splitHistogram } from '../histograms/parts.ts';
 import type { Report } from './reported-series.ts';
 import { type Block, type KnownSeries, sealBlock, SeriesBlocks } from './series-blocks.ts';
 
@@ -21,6 +23,8 @@ export interface SampleBatchPorts {
   readonly checkHost: (host: HostId) => void;
   /** The memory for its hosts, and for the series that are not known yet. */
   readonly newBytesMax?: number;
+  /** Set while the cluster cannot store what an older broker would misread. It returns the reason, with `what` as its subject. */
+  readonly heldFormat?: ((what: string) => string) | undefined;
 }
 
 /** The samples of one block, in the order of their arrival. */
@@ -34,7 +38,10 @@ interface Draft {
   hasMeasured: boolean;
 }
 
-const { recordSamples, labelBytesPerRequestMax, histogramSamplesPerRequestMax, histogramBoundsMax } = limits.protocols;
+const { recordSamples, labelBytesPerRequestMax, histogramSamplesPerRequestMax, histogramPartsMax } = limits.protocols;
+
+/** The label of a part takes at most this much of its definition. */
+const PART_BYTES = 48;
 
 /** The memory of a host in its shard, with its statechart. */
 const HOST_BYTES = 10_000;
@@ -50,10 +57,12 @@ export function checkLabelBytes(bytes: number): void {
 }
 
 export class SampleBatch {
+  /** The accepted samples that are numbers, and those that are native histograms. */
   accepted = 0;
+  histograms = 0;
+  /** The samples that these histograms became. */
+  parts = 0;
   rejected = 0;
-  /** The accepted native and exponential histograms, and the samples that they became. `accepted` includes these samples. */
-  readonly histograms = { count: 0, samples: 0 };
   /** The reason why the first rejected sample cannot be stored. */
   reason = '';
   /** Something that the sender should change, although its samples are stored. */
@@ -68,6 +77,7 @@ export class SampleBatch {
   /** Older samples do not show that their host is alive. */
   readonly #currentFrom: Millis;
   readonly #drafts = new Map<Block, Draft>();
+  readonly #histogramTimes = new Map<KnownSeries, Set<Millis>>();
   readonly #allowed = new Set<HostId>();
   #draft: Draft | null = null;
   /** Holds the new series of this request while the cache is full. */
@@ -118,6 +128,8 @@ export class SampleBatch {
     this.#checkHost(host);
     const problem = problemWithSeries(definition);
     if (problem !== '') return problem;
+    if (partOf(definition) !== undefined)
+      return `${definition.metric} has the label ${PART_LABEL}, which vedette keeps for native histograms; rename it`;
     const hash = definitionHash(definition);
     const known = blocks.find(host, definition, hash);
     if (known !== undefined) this.#isFirstScrape = false;
@@ -156,6 +168,13 @@ export class SampleBatch {
   add(series: KnownSeries, time: Millis, value: number): void {
     if (!(time >= this.#earliest && time <= this.#latest))
       return this.reject(1, this.reason || this.#problemWithTime(series, time));
+    this.#put(series, time, value);
+    this.accepted++;
+    // Some senders end a native histogram with the marker of a number.
+    if (value === STALE) this.#endParts(series, time);
+  }
+
+  #put(series: KnownSeries, time: Millis, value: number): void {
     const { block, column } = series;
     const draft = this.#draft?.block === block ? this.#draft : this.#draftOf(block);
     const { times, columns } = draft;
@@ -166,43 +185,44 @@ export class SampleBatch {
     times.push(time);
     columns.push(column);
     draft.values.push(value);
-    this.accepted++;
     if (time < this.#currentFrom || !isMeasured(value)) return;
     draft.hasMeasured = true;
     if (series.upOfJob !== null) this.ups.set(series, value);
   }
 
   /**
-   * Adds the samples of NAME_bucket, NAME_count and NAME_sum, or rejects the histogram as one sample.
-   * @param series has the name without a suffix, and gets no sample itself. @returns the units of work.
+   * Adds all parts of a native histogram, or rejects it as one sample.
+   * @param series gets no sample itself. @param histogram null is a stale marker. @returns the units of work.
    * @throws VedetteError RESOURCE_EXHAUSTED if the request has too many histograms.
    */
-  addHistogram(series: KnownSeries, time: Millis, histogram: ClassicHistogram): number {
-    const samples = partsOf(histogram, series.parts?.keys());
-    if (series.parts === undefined || series.parts.size > 2 * histogramBoundsMax) series.parts = new Map();
-    let problem = this.#problemWithTime(series, time);
-    let units = 30 * samples.length;
-    const found: KnownSeries[] = [];
-    for (const [part] of problem === '' ? samples : []) {
-      let known: KnownSeries | string | undefined = series.parts.get(part);
-      if (known === undefined || !this.#stillKnows(known)) {
-        known = this.learn(series.block.host, definitionOfPart(series.shared.definition, part, histogram.isGauge));
-        if (typeof known === 'string') {
-          problem = known;
-          break;
-        }
-        series.parts.set(part, known);
-        this.countLabels(known.shared.bytes);
-        units += unitsToLearn(known.shared.bytes);
-      }
-      found.push(known);
+  addHistogram(series: KnownSeries, time: Millis, histogram: NativeHistogram | null): number {
+    const { blocks, heldFormat } = this.#ports;
+    const { names, values } = histogram === null ? { names: [COUNT_PART], values: [STALE] } : splitHistogram(histogram);
+    const problem =
+      heldFormat?.(`the native histogram ${series.shared.definition.metric}`) ??
+      (this.#problemWithTime(series, time) || problemWithSize(series, names.length));
+    if (problem !== '') {
+      this.reject(1, problem);
+      return 10 * names.length;
     }
-    if (problem !== '') this.reject(1, problem);
-    else {
-      this.#countHistogram(found.length);
-      found.forEach((part, at) => this.add(part, time, samples[at]?.[1] ?? Number.NaN));
-    }
-    return units;
+    this.#countHistogram(names.length);
+    // A second histogram for a time would mix its parts with those of the first. The leader of the shard keeps the first, too.
+    const times = cached(this.#histogramTimes, series, () => new Set<Millis>());
+    if (times.size === times.add(time).size) return 10 * names.length;
+    const known = blocks.isFull ? blocks.knownParts(series) : undefined;
+    const fits = !blocks.isFull || names.every((name) => known?.has(name));
+    const cache = fits ? blocks : (this.#overflow ??= new SeriesBlocks(0));
+    const before = cache.bytes;
+    cache.partsInOneBlock(series, names).forEach((part, at) => this.#put(part, time, values[at] ?? Number.NaN));
+    const newBytes = cache.bytes - before;
+    this.#countMemory(newBytes);
+    if (histogram === null) this.#endParts(series, time);
+    return 30 * names.length + 10 * newBytes;
+  }
+
+  /** A part that has ended no longer counts toward the limits on series. */
+  #endParts(series: KnownSeries, time: Millis): void {
+    for (const part of this.#ports.blocks.knownParts(series)?.values() ?? []) this.#put(part, time, STALE);
   }
 
   #problemWithTime({ shared, block }: KnownSeries, time: Millis): string {
@@ -225,7 +245,7 @@ export class SampleBatch {
       const before = [this.rejected, this.reason] as const;
       const known = this.learn(host, definition);
       if (typeof known === 'string') this.reject(times.length, known);
-      else if (histogram !== undefined) yield this.addHistogram(known, times[0] ?? 0, histogram());
+      else if (histogram !== undefined) yield this.addHistogram(known, times[0] ?? 0, histogram);
       else for (let at = 0; at < times.length; at++) this.add(known, times[at] ?? 0, values[at] ?? Number.NaN);
       if (isUncounted === true) [this.rejected, this.reason] = before;
       const bytes = typeof known === 'string' ? 0 : known.shared.bytes;
@@ -243,8 +263,9 @@ export class SampleBatch {
       if (block.schema === null) units += 5 * block.bytes;
       const schema = sealBlock(block, intern);
       const draft = arrived.isOrdered ? arrived : yield* ordered(arrived);
-      for (let from = 0; from < draft.times.length; from += recordSamples) {
-        const record = recordOf(draft, schema, from, Math.min(draft.times.length, from + recordSamples));
+      for (let from = 0, to = 0; from < draft.times.length; from = to) {
+        to = recordEnd(draft.times, from);
+        const record = recordOf(draft, schema, from, to);
         records.push(record);
         units += 100 + record.values.length;
         if (units < SLICE) continue;
@@ -257,17 +278,10 @@ export class SampleBatch {
     return records;
   }
 
-  /** False if the cache has forgotten the series. Otherwise it counts as sent. */
-  #stillKnows(series: KnownSeries): boolean {
-    const { host } = series.block;
-    const { definition, hash } = series.shared;
-    return (this.#ports.blocks.find(host, definition, hash) ?? this.#overflow?.find(host, definition, hash)) === series;
-  }
-
-  #countHistogram(samples: number): void {
-    this.histograms.count++;
-    this.histograms.samples += samples;
-    if (this.histograms.samples <= histogramSamplesPerRequestMax) return;
+  #countHistogram(parts: number): void {
+    this.histograms++;
+    this.parts += parts;
+    if (this.parts <= histogramSamplesPerRequestMax) return;
     const message = `the histograms become more than ${histogramSamplesPerRequestMax} samples; send fewer in a request`;
     throw tooLargeBody(message);
   }
@@ -290,6 +304,20 @@ export class SampleBatch {
     this.#allowed.add(host);
     this.#countMemory(HOST_BYTES);
   }
+}
+
+/** All parts of a histogram must fit into one record, and their definitions into one proposal. */
+function problemWithSize({ shared }: KnownSeries, parts: number): string {
+  const partsMax = Math.min(histogramPartsMax, Math.floor(limits.frames.seriesBytesMax / (shared.bytes + PART_BYTES)));
+  if (parts <= partsMax) return '';
+  return `a histogram of ${shared.definition.metric} has ${parts} parts, one for each used bucket and up to four more; with its labels, the maximum is ${partsMax}. Let the sender use fewer buckets`;
+}
+
+/** A record ends between two times, so that it has whole histograms. No block has as many series as a record has samples. */
+function recordEnd(times: readonly number[], from: number): number {
+  let to = Math.min(times.length, from + recordSamples);
+  while (times[to] === times[to - 1]) to--;
+  return to;
 }
 
 function* ordered(draft: Draft): Work<Draft> {

@@ -9,7 +9,8 @@
 // Invariants
 //   1. A block only grows, and not after it has its schema. So a block and a column stay valid in a request that has paused, even if the
 //      series has moved to another block or was forgotten.
-//   2. Nothing here must agree between brokers, or survive a restart. The shards join the schemas of a series.
+//   2. The parts of a native histogram are in one block when they get a sample. So one record, and one entry of the log, has all of them.
+//   3. Nothing here must agree between brokers, or survive a restart. The shards join the schemas of a series.
 import { BoundedMap } from '../../base/bounded-map.ts';
 import { cached } from '../../base/cached.ts';
 import type { Schema, SeriesDefinition } from '../model/frame.ts';
@@ -17,7 +18,8 @@ import type { InternSchema } from '../model/frame-check.ts';
 import type { HostId } from '../../base/ids.ts';
 import { limits } from '../../base/limits.ts';
 import { labelOf } from '../model/names.ts';
-import { DefinitionMap } from '../series/definition-map.ts';
+import { definitionOfPart, partOf } from '../histograms/parts.ts';
+import { DefinitionMap, definitionHash } from '../series/definition-map.ts';
 import { definitionHeapMax, DefinitionPool, type PooledDefinition } from '../series/definition-pool.ts';
 import type { Work } from '../../base/work.ts';
 import { hashOf, LabelCache } from './label-cache.ts';
@@ -37,10 +39,8 @@ export interface KnownSeries {
   readonly upOfJob: string | null;
   block: Block;
   column: number;
-  /** The last round in which it was sent. A round is the time between two sweeps. */
+  /** The last round in which it was sent, or `FORGOTTEN`. A round is the time between two sweeps. */
   round: number;
-  /** The series that its histograms became, by their part (classic-buckets.ts). They may be forgotten. */
-  parts?: Map<string, KnownSeries>;
 }
 
 interface HostBlocks {
@@ -52,7 +52,7 @@ interface HostBlocks {
   open: Block | null;
 }
 
-const { blockSeries, blockBytes, blockIdleMs, sweepEveryMs, cacheBytesMax } = limits.protocols;
+const { blockSeries, blockBytes, histogramPartsMax, blockIdleMs, sweepEveryMs, cacheBytesMax } = limits.protocols;
 const IDLE_ROUNDS = Math.ceil(blockIdleMs / sweepEveryMs);
 /** A series, and its places in a map and a block. */
 const SERIES_BYTES = 120;
@@ -61,6 +61,7 @@ const SMALL_BLOCKS = 4;
 /** Shapes take at most this share of the memory. */
 const SHAPES_SHARE = 1 / 4;
 const SEEN_SHAPES_MAX = 50_000;
+const FORGOTTEN = Number.NEGATIVE_INFINITY;
 
 const isSmall = ({ members, bytes }: Block): boolean => members.length < blockSeries / 16 && bytes < blockBytes / 16;
 
@@ -80,6 +81,8 @@ export class SeriesBlocks {
   readonly #seenShapes = new BoundedMap<number, true>(SEEN_SHAPES_MAX);
   readonly #seed: number;
   readonly #hosts = new Map<HostId, HostBlocks>();
+  /** The parts of each series that has had native histograms, by their names. Some may be forgotten. */
+  readonly #parts = new WeakMap<KnownSeries, Map<string, KnownSeries>>();
   readonly #definitions: DefinitionPool;
   readonly #bytesMax: number;
   #bytes = 0;
@@ -147,13 +150,45 @@ export class SeriesBlocks {
   add(id: HostId, definition: SeriesDefinition, hash: number): KnownSeries {
     const host = cached(this.#hosts, id, newHost);
     const shared = this.#definitions.hold('intake', definition, hash);
-    const block = blockWithRoom(host, shared.bytes);
-    const upOfJob = definition.metric === 'up' ? (labelOf(definition.labels, 'job') ?? '') : null;
+    const block = blockWithRoom(host, 1, shared.bytes);
+    const upOfJob =
+      definition.metric === 'up' && partOf(definition) === undefined ? (labelOf(definition.labels, 'job') ?? '') : null;
     const series = { shared, upOfJob, block, column: 0, round: this.#round };
     place(series, block);
     host.series.add(series, hash);
     this.#bytes += SERIES_BYTES;
     return series;
+  }
+
+  /** The parts that the histograms of a series have had lately, by their names. */
+  knownParts(whole: KnownSeries): ReadonlyMap<string, KnownSeries> | undefined {
+    const parts = this.#parts.get(whole);
+    parts?.forEach((part, name) => part.round === FORGOTTEN && parts.delete(name));
+    return parts;
+  }
+
+  /** The series of these parts of a histogram, all in one block. Those that are new are added. */
+  partsInOneBlock(whole: KnownSeries, names: readonly string[]): KnownSeries[] {
+    const { host } = whole.block;
+    const known = cached(this.#parts, whole, () => new Map<string, KnownSeries>());
+    const parts = names.map((name) => {
+      let part = known.get(name);
+      if (part === undefined || part.round === FORGOTTEN) {
+        const definition = definitionOfPart(whole.shared.definition, name);
+        const hash = definitionHash(definition);
+        known.set(name, (part = this.find(host, definition, hash) ?? this.add(host, definition, hash)));
+      }
+      part.round = this.#round;
+      return part;
+    });
+    if (parts.every(({ block }) => block === parts[0]?.block)) return parts;
+    // Its other parts move, too. Otherwise a histogram whose buckets come and go would move with each sample.
+    const all = [...(this.knownParts(whole)?.values() ?? [])];
+    const fits = all.length <= histogramPartsMax && bytesOf(all) <= limits.frames.seriesBytesMax;
+    const moved = fits ? all : parts;
+    const block = blockWithRoom(cached(this.#hosts, host, newHost), moved.length, bytesOf(moved));
+    for (const part of moved) if (part.block !== block) place(part, block);
+    return parts;
   }
 
   /** Forgets idle series, and forms small or mostly ended blocks anew. Call it every `sweepEveryMs`, and not while it runs. */
@@ -167,6 +202,7 @@ export class SeriesBlocks {
       for (const block of host.blocks) {
         let live = 0;
         for (const series of block.members) {
+          if (series.block !== block) continue;
           if (series.round >= oldest) live++;
           else this.#forget(host, series);
         }
@@ -187,6 +223,7 @@ export class SeriesBlocks {
   #forget(host: HostBlocks, series: KnownSeries): void {
     // An earlier sweep may have forgotten it.
     if (!host.series.delete(series, series.shared.hash)) return;
+    series.round = FORGOTTEN;
     this.#bytes -= SERIES_BYTES;
     this.#definitions.release('intake', series.shared);
   }
@@ -204,14 +241,17 @@ function* formAnew(host: HostBlocks, blocks: readonly Block[], oldest: number): 
   for (const block of blocks) {
     host.blocks.delete(block);
     for (const series of block.members)
-      if (series.round >= oldest) place(series, blockWithRoom(host, series.shared.bytes));
+      if (series.block === block && series.round >= oldest) place(series, blockWithRoom(host, 1, series.shared.bytes));
     yield 5 * block.members.length;
   }
 }
 
-function blockWithRoom(host: HostBlocks, bytes: number): Block {
+const bytesOf = (all: readonly KnownSeries[]): number => all.reduce((sum, { shared }) => sum + shared.bytes, 0);
+
+function blockWithRoom(host: HostBlocks, series: number, bytes: number): Block {
   const { open } = host;
-  if (open?.schema === null && open.members.length < blockSeries && open.bytes + bytes <= blockBytes) return open;
+  if (open?.schema === null && open.members.length + series <= blockSeries && open.bytes + bytes <= blockBytes)
+    return open;
   host.open = { host: host.id, members: [], bytes: 0, schema: null };
   host.blocks.add(host.open);
   return host.open;

@@ -1,15 +1,18 @@
 // Drops samples that are already stored or proposed, as row-filter.ts does for rows. Nearly every sample is newer than all others of its
 // series, which one comparison shows. Only the rest are looked up. It also refuses new series beyond the limits (series-limits.ts).
 //
-// Invariant: a refused series leaves nothing behind: neither in the store, nor in a schema that the log does not have yet.
+// Invariants
+//   1. A refused series leaves nothing behind: neither in the store, nor in a schema that the log does not have yet.
+//   2. Of a native histogram, all parts are kept or none. Its time keeps the first histogram, because the parts of two would mix.
 import { cached } from '../../../../core/base/cached.ts';
 import type { SampleRecord, Schema } from '../../../../core/data/model/frame.ts';
 import type { BrokerId, HostId, Millis } from '../../../../core/base/ids.ts';
+import { histogramsIn } from '../../../../core/data/histograms/in-records.ts';
 import { selectSamples, STALE, timeAt } from '../../../../core/data/series/sample-record.ts';
 import type { RefusedSamples } from '../row-proposal.ts';
 import type { SchemaCache } from '../schemas.ts';
 import { SchemaPart } from './schema-part.ts';
-import { limitText, reachedLimit, type SeriesLimits } from './series-limits.ts';
+import { type LimitName, limitText, reachedLimit, type SeriesLimits } from './series-limits.ts';
 import type { SeriesStore, StoredSeries } from './series-store.ts';
 
 export interface FilteredSamples<Entry> {
@@ -60,14 +63,14 @@ export class SampleFilter<Entry> {
     let reached = reachedLimit(store.useOf(host), seriesLimits);
     let conflicts = 0;
     let refused = 0;
+    const histograms = histogramsIn(record);
+    const parts = histograms.length === 0 ? null : new Set(histograms.flat());
     for (let at = 0; at < values.length; at++) {
+      if (parts?.has(at) === true) continue;
       const column = columns[at] ?? 0;
       const time = timeAt(record, at);
       let series = find(column);
-      const known =
-        series === undefined || (time > series.newest && time > series.proposedMs)
-          ? undefined
-          : this.#valueOf(series, time, waitsFor);
+      const known = this.#valueOf(series, time, waitsFor);
       if (Object.is(known, values[at])) continue;
       const wasActive = series?.isActive === true;
       if (!wasActive && reached !== null && (series === undefined || values[at] !== STALE)) {
@@ -84,11 +87,49 @@ export class SampleFilter<Entry> {
       if (!wasActive) reached = reachedLimit(store.useOf(host), seriesLimits);
       kept.push(at);
     }
+    for (const positions of histograms) {
+      const outcome = this.#takeHistogram(record, positions, seriesLimits, waitsFor);
+      if (outcome === 'new') kept.push(...positions);
+      else if (outcome !== 'repeated') {
+        refused++;
+        reached = outcome;
+      }
+    }
+    if (parts !== null) {
+      kept.sort((a, b) => a - b);
+      find = store.lookUp(host, schema);
+    }
     let fresh = selectSamples(record, kept);
     if (fresh !== null && reached !== null && !this.#ports.isLogged(schema)) fresh = this.#withoutRefused(fresh, find);
     if (fresh !== null) cached(this.#proposed, host, () => []).push({ entry, record: fresh });
     const message = refused === 0 || reached === null ? '' : limitText(reached, seriesLimits, host, this.#ports.self);
     return { record: fresh, waitsFor, conflicts, refused: refused === 0 ? null : { samples: refused, message } };
+  }
+
+  /** @param positions those of its parts in the record. @returns the name of a limit if that keeps it out. */
+  #takeHistogram(
+    record: SampleRecord,
+    positions: readonly number[],
+    seriesLimits: SeriesLimits,
+    waitsFor: Set<Entry>,
+  ): 'new' | 'repeated' | LimitName {
+    const store = this.#ports.series();
+    const { host, schema } = record;
+    const time = timeAt(record, positions[0] ?? 0);
+    const columns = positions.map((at) => record.columns[at] ?? 0);
+    const stored = columns.map(store.lookUp(host, schema));
+    if (stored.some((series) => this.#valueOf(series, time, waitsFor) !== undefined)) return 'repeated';
+    // A limit must leave room for the last of the new series.
+    const others = stored.filter((series) => series?.isActive !== true).length - 1;
+    const use = store.useOf(host);
+    const reached =
+      others < 0
+        ? null
+        : reachedLimit({ ...use, ofHost: use.ofHost + others, ofBroker: use.ofBroker + others }, seriesLimits);
+    if (reached !== null) return reached;
+    const seriesAt = store.bind(host, schema);
+    for (const column of columns) store.noteProposed(seriesAt(column), time);
+    return 'new';
   }
 
   #withoutRefused(record: SampleRecord, find: (column: number) => StoredSeries | undefined): SampleRecord | null {
@@ -115,7 +156,13 @@ export class SampleFilter<Entry> {
     this.#proposed.clear();
   }
 
-  #valueOf(series: StoredSeries, time: Millis, waitsFor: Set<Entry>): number | undefined {
+  /** The value that is stored or proposed for this time. */
+  #valueOf(series: StoredSeries | undefined, time: Millis, waitsFor: Set<Entry>): number | undefined {
+    const isNewest = series === undefined || (time > series.newest && time > series.proposedMs);
+    return isNewest ? undefined : this.#lookUp(series, time, waitsFor);
+  }
+
+  #lookUp(series: StoredSeries, time: Millis, waitsFor: Set<Entry>): number | undefined {
     const all = this.#proposed.get(series.host.id) ?? [];
     for (let at = all.length - 1; at >= 0; at--) {
       const proposed = all[at];

@@ -8,6 +8,7 @@ import { isIn, isRolledUp, isRollups, samplesIn } from '../../../../core/data/hi
 import { MINUTE_MS } from '../../../../core/base/text/units.ts';
 import { type HostEntry, timesOf } from '../../../../core/data/history/host-entries.ts';
 import { eachRun, firstAtLeast, type SeriesRun } from '../../../../core/data/history/series-runs.ts';
+import { partOf } from '../../../../core/data/histograms/parts.ts';
 import type { HostId, Millis } from '../../../../core/base/ids.ts';
 import { isMeasured } from '../../../../core/data/series/sample-record.ts';
 import { filtered, NO_SAMPLES, overlaid, type TimesAndValues } from '../../../../core/data/series/sorted-samples.ts';
@@ -40,7 +41,9 @@ const DENSE_STEPS_MIN = 4;
 /** The runs that are objects at the same time. They take about 10 MB. */
 const BATCH_RUNS = 20_000;
 
-function isDense({ times }: SeriesRun): boolean {
+function isDense({ times, series }: SeriesRun): boolean {
+  // A histogram cannot be put together from the rollups of its parts.
+  if (partOf(series) !== undefined) return false;
   let short = 0;
   for (let at = 1; at < times.length; at++) if ((times[at] ?? 0) - (times[at - 1] ?? 0) < DENSE_MS) short++;
   return short >= DENSE_STEPS_MIN && 2 * short >= times.length;
