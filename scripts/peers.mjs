@@ -2,9 +2,18 @@
 // folder of the programs. Those of a stable Debian are years old, so they come from the suite forky. This needs apt, but no root, and
 // installs nothing. `versions.json` there has the version of each package.
 //
-// If the folder exists, this only prints. Delete it to get newer versions.
+// Tests and benchmarks use these programs. They are downloaded only once: delete the folder to get newer versions.
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 
@@ -13,6 +22,7 @@ const PACKAGES = ['prometheus', 'promtool', 'prometheus-alertmanager', 'victoria
 const KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg';
 /** bench/peers/programs.ts looks here. */
 const FOLDER = join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'vedette/peers');
+const ALERTMANAGER = join(FOLDER, 'usr/bin/alertmanager');
 
 const run = (program, args, cwd) =>
   execFileSync(program, args, { cwd, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] });
@@ -66,8 +76,28 @@ function unpack() {
   }
 }
 
+/**
+ * Debian's Alertmanager reads its templates from a fixed folder, which is missing or belongs to an older version. So `alertmanager` runs a copy
+ * in which that path leads to a file descriptor, and opens the unpacked folder there. The two paths must have the same length.
+ */
+function relocateAlertmanager() {
+  const templates = '/usr/share/prometheus/alertmanager';
+  const program = readFileSync(join(FOLDER, 'usr/bin/prometheus-alertmanager'));
+  for (let at = program.indexOf(templates); at >= 0; at = program.indexOf(templates, at))
+    program.write('/proc/self/fd/9'.padEnd(templates.length, '/'), at);
+  const script = `#!/bin/sh\nexec "$0-relocated" "$@" 9<"\${0%/usr/bin/*}${templates}"\n`;
+  for (const [path, content] of [
+    [`${ALERTMANAGER}-relocated`, program],
+    [ALERTMANAGER, script],
+  ]) {
+    writeFileSync(`${path}.${process.pid}`, content, { mode: 0o755 });
+    renameSync(`${path}.${process.pid}`, path);
+  }
+}
+
 try {
   if (!existsSync(FOLDER)) unpack();
+  if (!existsSync(ALERTMANAGER)) relocateAlertmanager();
   console.log(join(FOLDER, 'usr/bin'));
 } catch (error) {
   console.error(`✘ Cannot get the peers: ${error.message}`);

@@ -70,14 +70,6 @@ const NEEDS = {
   wine: { programs: ['wine'], debian: 'wine', variable: 'VEDETTE_WINE' },
   zsh: { programs: ['zsh'], debian: 'zsh', variable: 'VEDETTE_ZSH' },
   fish: { programs: ['fish'], debian: 'fish', variable: 'VEDETTE_FISH' },
-  prometheus: { programs: ['prometheus'], debian: 'prometheus', variable: 'VEDETTE_PROMETHEUS' },
-  promtool: { programs: ['promtool'], debian: 'prometheus', variable: 'VEDETTE_PROMTOOL' },
-  alertmanager: {
-    programs: ['prometheus-alertmanager', 'alertmanager'],
-    debian: 'prometheus-alertmanager',
-    variable: 'VEDETTE_ALERTMANAGER',
-  },
-  amtool: { programs: ['amtool'], debian: 'prometheus-alertmanager', variable: 'VEDETTE_AMTOOL' },
   'blackbox-exporter': {
     programs: ['prometheus-blackbox-exporter', 'blackbox_exporter'],
     debian: 'prometheus-blackbox-exporter',
@@ -88,12 +80,23 @@ const NEEDS = {
     debian: 'prometheus-node-exporter',
     variable: 'VEDETTE_NODE_EXPORTER',
   },
-  'victoria-metrics': {
-    programs: ['victoria-metrics'],
-    debian: 'victoria-metrics',
-    variable: 'VEDETTE_VICTORIA_METRICS',
-  },
 };
+
+/** These come from scripts/peers.mjs, and never from PATH, where they may be years old. */
+const PEERS = ['prometheus', 'promtool', 'alertmanager', 'amtool', 'victoria-metrics'];
+
+/** Sets the variable of a peer, unless it names a copy of the user's. */
+function providePeer(name) {
+  const variable = 'VEDETTE_' + name.toUpperCase().replace('-', '_');
+  if (process.env[variable]) return;
+  const options = { encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] };
+  const result = spawnSync(process.execPath, [join(root, 'scripts/peers.mjs')], options);
+  if (result.status !== 0) {
+    process.stderr.write('  The tests need a current ' + name + '. You can name your own in ' + variable + '.\n');
+    process.exit(1);
+  }
+  process.env[variable] = join(result.stdout.trim(), name);
+}
 
 /** nginx is in /usr/sbin, which only root has in PATH. */
 function findOnPath(programs) {
@@ -153,6 +156,7 @@ needed.delete('registry');
 if (process.platform === 'win32') for (const need of ['wine', 'windows-node']) needed.delete(need);
 for (const need of Object.keys(CONDA_PROGRAMS))
   if (needed.delete(need)) process.env[CONDA_PROGRAMS[need].variable] = provideProgram(root, need);
+for (const name of PEERS) if (needed.delete(name)) providePeer(name);
 if (needed.delete('kubernetes')) process.env.VEDETTE_KUBERNETES = provideKubernetes(root);
 if (needed.delete('grafana')) provideGrafana(root);
 const missing = Array.from(needed).filter((name) => !locate(name));

@@ -1,4 +1,4 @@
-// The peers that scripts/peers.mjs unpacks. Benchmarks never take them from PATH, where they may be years old.
+// The peers that scripts/peers.mjs unpacks. Benchmarks and tests never take them from PATH, where they may be years old.
 import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -15,7 +15,9 @@ export type PeerName = keyof typeof PROGRAMS;
 
 export const MISSING = 'not there yet: run node scripts/peers.mjs';
 
-export const programOf = (name: PeerName): string => join(FOLDER, 'usr/bin', PROGRAMS[name].file);
+export const unpackedProgram = (file: string): string => join(FOLDER, 'usr/bin', file);
+
+export const programOf = (name: PeerName): string => unpackedProgram(PROGRAMS[name].file);
 
 /** Returns null if the peer is missing. The version is that of its package, because Debian's VictoriaMetrics does not know its own. */
 export function versionOf(name: PeerName): string | null {

@@ -11,6 +11,7 @@ import * as assert from 'uvu/assert';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { compressSnappy } from '../../src/actors/base/stores/snappy.ts';
 import { prometheus } from '../../src/core/data/proto/proto.ts';
+import { peerProgram } from '../support/peer-programs.ts';
 import { DISKS, TEMPLATE_CASES, TEMPLATE_LABELS, TEMPLATE_VALUE } from '../support/template-cases.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
@@ -113,16 +114,11 @@ test.before(async () => {
   const routes = fileWith('alertmanager.yml', { route: { receiver: 'none' }, receivers: [{ name: 'none' }] });
   for (const [at, address] of [ourManager, theirManager].entries()) {
     const flags = [`--config.file=${routes}`, `--storage.path=${join(directory, `manager-${at}`)}`];
-    start(
-      process.env['VEDETTE_ALERTMANAGER'] ?? 'prometheus-alertmanager',
-      ...flags,
-      `--web.listen-address=${address}`,
-      '--cluster.listen-address=',
-    );
+    start(peerProgram('alertmanager'), ...flags, `--web.listen-address=${address}`, '--cluster.listen-address=');
   }
   const alerting = { alertmanagers: [{ static_configs: [{ targets: [theirManager] }] }] };
   start(
-    process.env['VEDETTE_PROMETHEUS'] ?? 'prometheus',
+    peerProgram('prometheus'),
     `--config.file=${fileWith('prometheus.yml', { rule_files: [rules], alerting })}`,
     ...[`--storage.tsdb.path=${join(directory, 'tsdb')}`, `--web.listen-address=${reference}`],
     ...['--web.enable-remote-write-receiver', '--rules.alert.resend-delay=1s'],
@@ -155,7 +151,7 @@ test('promtool gives the texts that the unit tests of templates expect', () => {
     exp_alerts: [{ exp_labels: TEMPLATE_LABELS, exp_annotations: texts }],
   };
   const tests = [{ interval: '1m', input_series: input, alert_rule_test: [expected] }];
-  const { status, stdout, stderr } = spawnSync(process.env['VEDETTE_PROMTOOL'] ?? 'promtool', [
+  const { status, stdout, stderr } = spawnSync(peerProgram('promtool'), [
     'test',
     'rules',
     fileWith('test.yml', { rule_files: [rules], tests }),

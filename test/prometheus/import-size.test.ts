@@ -10,6 +10,7 @@ import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { DAY_MS, MINUTE_MS } from '../../src/core/base/text/units.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { startCluster } from '../support/cluster-process.ts';
+import { peerProgram } from '../support/peer-programs.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
 import { startVedette } from '../support/vedette-process.ts';
@@ -34,17 +35,10 @@ test('three days of 60 noisy gauges take 10 MB, so they are refused by a broker 
   writeFileSync(path('old.txt'), noisyGauges());
   writeFileSync(path('prometheus.yml'), 'global: {}\n');
   const backfill = ['tsdb', 'create-blocks-from', 'openmetrics', '--max-block-duration=54h'];
-  const promtool = process.env['VEDETTE_PROMTOOL'] ?? 'promtool';
-  execFileSync(promtool, [...backfill, path('old.txt'), path('tsdb')], { stdio: 'ignore' });
+  execFileSync(peerProgram('promtool'), [...backfill, path('old.txt'), path('tsdb')], { stdio: 'ignore' });
   const address = `127.0.0.1:${(await freePortBase(1)) + 1}`;
   const flags = [`--config.file=${path('prometheus.yml')}`, `--storage.tsdb.path=${path('tsdb')}`];
-  const server = spawn(
-    process.env['VEDETTE_PROMETHEUS'] ?? 'prometheus',
-    [`--web.listen-address=${address}`, ...flags],
-    {
-      stdio: 'ignore',
-    },
-  );
+  const server = spawn(peerProgram('prometheus'), [`--web.listen-address=${address}`, ...flags], { stdio: 'ignore' });
   process.on('exit', () => server.kill('SIGKILL'));
   process.env['VEDETTE_RETENTION_BYTES'] = '2M';
   const cluster = await startCluster(['--brokers', '1', '--shards', '1']);

@@ -8,6 +8,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { startRedis } from '../../scenarios/engine/live/redis-server.ts';
 import { startCluster } from '../support/cluster-process.ts';
+import { peerProgram } from '../support/peer-programs.ts';
 import { closedPort } from '../support/probe-servers.ts';
 import { until } from '../support/until.ts';
 
@@ -16,8 +17,7 @@ const test = suite('own metrics');
 const EXCEPTION = 'vedette_history_days_until_full use base unit "seconds" instead of "days"';
 
 function complaintsAbout(page: string): string[] {
-  const promtool = process.env['VEDETTE_PROMTOOL'] ?? 'promtool';
-  const { status, stdout, stderr, error } = spawnSync(promtool, ['check', 'metrics'], {
+  const { status, stdout, stderr, error } = spawnSync(peerProgram('promtool'), ['check', 'metrics'], {
     input: page,
     encoding: 'utf8',
   });

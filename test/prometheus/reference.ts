@@ -6,6 +6,7 @@ import * as assert from 'uvu/assert';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { compressSnappy } from '../../src/actors/base/stores/snappy.ts';
 import { prometheus } from '../../src/core/data/proto/proto.ts';
+import { peerProgram } from '../support/peer-programs.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
 
@@ -80,7 +81,7 @@ export async function startPrometheus(
   writeFileSync(config, 'global: { evaluation_interval: 1m }\nrule_files: [rules.yml]\n');
   writeFileSync(join(directory, 'rules.yml'), rules);
   const child = spawn(
-    process.env['VEDETTE_PROMETHEUS'] ?? 'prometheus',
+    peerProgram('prometheus'),
     [
       `--config.file=${own ?? config}`,
       `--storage.tsdb.path=${join(directory, 'data')}`,

@@ -11,6 +11,7 @@ import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { compressSnappy } from '../../src/actors/base/stores/snappy.ts';
 import { prometheus } from '../../src/core/data/proto/proto.ts';
 import { startCluster } from '../support/cluster-process.ts';
+import { peerProgram } from '../support/peer-programs.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
 
@@ -39,7 +40,7 @@ test('a day of rows, with three restarts', async () => {
   const storage = tempDirectory('victoria-metrics');
   async function start(): Promise<ChildProcess> {
     const child = spawn(
-      process.env['VEDETTE_VICTORIA_METRICS'] ?? 'victoria-metrics',
+      peerProgram('victoria-metrics'),
       [`-storageDataPath=${storage}`, `-httpListenAddr=127.0.0.1:${port}`, '-dedup.minScrapeInterval=1ms'],
       { stdio: 'ignore' },
     );

@@ -11,6 +11,7 @@ import type { AddressInfo } from 'node:net';
 import { test } from 'uvu';
 import { freePortBase } from '../../../scenarios/engine/live/ports.ts';
 import type { Json } from '../../../src/actors/base/api/table/json.ts';
+import { peerProgram } from '../../support/peer-programs.ts';
 import { tempDirectory } from '../../support/temp.ts';
 import { until } from '../../support/until.ts';
 import { startVedette } from '../../support/vedette-process.ts';
@@ -74,7 +75,7 @@ test('the list of targets is that of Prometheus, and one agent takes over when t
     `--web.listen-address=${web}`,
     `--storage.tsdb.path=${tempDirectory('tsdb')}`,
   ];
-  const prometheus = spawn(process.env['VEDETTE_PROMETHEUS'] ?? 'prometheus', flags, { stdio: 'ignore' });
+  const prometheus = spawn(peerProgram('prometheus'), flags, { stdio: 'ignore' });
   const ours = (parameters = '') => dataOf<Targets>(`http://${http}/prometheus/api/v1/targets?${parameters}`);
   const theirs = (parameters = '') => dataOf<Targets>(`http://${web}/api/v1/targets?${parameters}`);
   const scrapedBy = async (list: Promise<Targets>, agents: string) => {
