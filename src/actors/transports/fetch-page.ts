@@ -10,7 +10,12 @@ const HEADERS = { accept: 'text/plain;version=0.0.4,*/*;q=0.1', 'accept-encoding
 export async function* fetchPage(
   url: string,
   signal: AbortSignal,
-  { form, errorBytesMax, ...options }: Partial<HttpOptions> & Pick<PageOptions, 'form' | 'errorBytesMax'> = {},
+  {
+    form,
+    errorBytesMax,
+    decode,
+    ...options
+  }: Partial<HttpOptions> & Pick<PageOptions, 'form' | 'errorBytesMax' | 'decode'> = {},
 ): AsyncGenerator<string> {
   const { waitMs: timeoutMs, redirectsMax } = limits.scrape;
   const response = await httpRequest(
@@ -25,6 +30,8 @@ export async function* fetchPage(
       const cause = withoutLoginAt && ` after a redirect to ${withoutLoginAt}, which does not get the login`;
       throw Object.assign(new Error(`HTTP ${status}${cause}`), details);
     }
+    const decoded = decode?.(response.headers['content-type'] ?? '', body);
+    if (decoded) return yield* decoded;
     for await (const piece of body) yield decoder.write(piece);
     yield decoder.end();
   } catch (error) {

@@ -381,7 +381,8 @@ test(
         clock: cluster.clock,
         warn() {},
         signal: new AbortController().signal,
-        record(_, bodies) {
+        refusesHistograms: () => false,
+        record(_, { bodies }) {
           for (const body of bodies)
             cluster
               .broker(id)

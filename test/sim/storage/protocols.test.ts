@@ -167,7 +167,7 @@ test('a request with more samples than may wait is stored, and series with their
       ? Array.from({ length: 500_000 }, (_, at) => begin + at)
       : [begin + 500_000 + 2 * n, begin + 500_001 + 2 * n],
   ]);
-  assert.equal(await write(cluster, all), { stored: 500_126, rejected: 0, reason: '' });
+  assert.equal(await write(cluster, all), { stored: 500_126, rejected: 0, reason: '', storesHistograms: true });
   assert.is(logged, 500_126);
 });
 

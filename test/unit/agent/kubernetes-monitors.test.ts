@@ -321,11 +321,7 @@ test('a mistake costs only its endpoint, and a field that is not supported is na
   serve('web', [pod(1)]);
   monitor('half', {}, { endpoints: [{ port: 'http' }, { interval: '5s', scrapeTimeout: '9s' }] });
   monitor('pattern', { relabelings: [{ action: 'keep', regex: '(' }] });
-  monitor(
-    'later',
-    { path: '/later', passwordFile: '/certs/token' },
-    { scrapeClass: 'mesh', scrapeNativeHistograms: true },
-  );
+  monitor('later', { path: '/later', passwordFile: '/certs/token' }, { scrapeClass: 'mesh' });
   monitor('term', {}, { selector: { matchExpressions: [{ key: 'a', operator: 'Like' }] } });
   await pass();
   assert.deepEqual(
@@ -335,8 +331,22 @@ test('a mistake costs only its endpoint, and a field that is not supported is na
   const [half = '', pattern = '', later = '', term = ''] = watching.objectProblems();
   assert.match(half, /half is scraped in part: spec.endpoints\[1\]: scrapeTimeout must be at most the interval, 5s$/);
   assert.match(pattern, /pattern is not scraped: spec.endpoints\[0\]: regex: /);
-  assert.match(later, /scrapeNativeHistograms is not supported.*spec.scrapeClass, spec.endpoints\[0\].passwordFile$/);
+  assert.match(later, /does not support spec.scrapeClass, spec.endpoints\[0\].passwordFile$/);
   assert.match(term, /matchExpressions\[0\].operator is "Like"; write one of In, /);
+  watching.stop();
+});
+
+test('a monitor has the settings for native histograms', async () => {
+  const { serve, monitor, pass, targets, watching } = scene();
+  serve('web', [pod(1)]);
+  const forms = { scrapeNativeHistograms: true, scrapeClassicHistograms: true, convertClassicHistogramsToNHCB: true };
+  monitor('native', {}, { nativeHistogramBucketLimit: 80, nativeHistogramMinBucketFactor: '1100m', ...forms });
+  await pass();
+  assert.deepEqual(
+    targets().map(({ rules }) => rules?.histograms),
+    [{ native: 'on', converts: true, keepsClassic: true, schemaMax: 2, bucketsMax: 80 }],
+  );
+  assert.deepEqual(watching.objectProblems(), []);
   watching.stop();
 });
 

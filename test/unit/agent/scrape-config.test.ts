@@ -41,7 +41,8 @@ test('each mistake is named with its line, and no secret is quoted', async () =>
     'bearer_token: "hunter2': /^error \d /,
     'proxy_url: socks5://me:hunter2@proxy:1080': /^unsupported 3 proxy_url is supported only as http/,
     'static_configs: []\nconsul_sd_configs:\n- token: hunter2': /^unsupported 4 consul_sd_configs is not supported/,
-    'scrape_native_histograms: true': /^unsupported 3 /,
+    'extra_scrape_metrics: true': /^unsupported 3 /,
+    'native_histogram_min_bucket_factor: fine': /^error 3 .*must be a number such as 1.1/,
   };
   for (const [lines, expected] of Object.entries(cases)) {
     const findings = await findingsOf(inJob(lines));

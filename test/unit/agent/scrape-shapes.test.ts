@@ -8,6 +8,7 @@ import { readRemoteWrite } from '../../../src/core/data/protocols/remote-write.t
 import { SampleBatch } from '../../../src/core/data/protocols/sample-batch.ts';
 import { readNumber } from '../../../src/core/data/protocols/scrape/exposition.ts';
 import { readShortNumber } from '../../../src/core/data/protocols/scrape/short-number.ts';
+import { ONLY_CLASSIC } from '../../../src/core/data/protocols/scrape/histogram-rules.ts';
 import { KnownSeries } from '../../../src/core/data/protocols/scrape/known-series.ts';
 import { endSeries, type PageRules, Scrape } from '../../../src/core/data/protocols/scrape/scrape.ts';
 import { SeriesBlocks } from '../../../src/core/data/protocols/series-blocks.ts';
@@ -85,6 +86,8 @@ const rulesWith = (own: Partial<PageRules>): PageRules => ({
   marksTimestamps: false,
   sampleLimit: Infinity,
   sizeLimit: Infinity,
+  histograms: ONLY_CLASSIC,
+  fallsBackToProtobuf: false,
   relabel: () => '',
   ...own,
 });

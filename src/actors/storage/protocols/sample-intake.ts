@@ -192,7 +192,8 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
         sender: caller.connection,
         times,
       });
-      return { ...responseOf(taken), ...(Boolean(moreBodies?.length) && { hasReadMore: true }) };
+      const storesHistograms = ports.hasNewFormats?.() !== false;
+      return { storesHistograms, ...responseOf(taken), ...(Boolean(moreBodies?.length) && { hasReadMore: true }) };
     },
     storeComputed: (series) =>
       take({

@@ -41,7 +41,8 @@ export async function loadScraping() {
         const scraper = startScraper({
           ...ports,
           ...sharing,
-          fetchPage: (url, signal) => fetchPage(url, signal, options),
+          fetchPage: (url, signal, own) =>
+            fetchPage(url, signal, { ...options, ...own, headers: { ...own?.headers, ...options.headers } }),
         });
         if (ports.watchConfig !== undefined) reloadOnHangUp(() => scraper.reload());
         return scraper;

@@ -6,6 +6,10 @@ export const scrape = {
   samplesMax: 100_000,
   /** Characters of one page. The rest is left out, with an alert. 25,000 series of cAdvisor with 2,000 characters each take 48 MiB. */
   pageSizeMax: 128 * MIB,
+  /** Bytes of a page in protobuf, which is in memory as a whole. With more, the request fails. Its samples and lines count as those of the same page in text. */
+  protobufBytesMax: 64 * MIB,
+  /** A target that has shown only classic histograms is asked for native ones at this interval, unless its scrape job says what it wants. */
+  probeEveryMs: 5 * 60_000,
   /** Lines of one page, including empty ones and comments. With more, the scrape fails. */
   linesMax: 2_000_000,
   /** Characters of one line; a longer one is left out. 64 labels of 4,096 characters fit, even if all of them are escaped. */

@@ -123,6 +123,12 @@ export class Fields {
     return this.#read(name, fallback, countIn);
   }
 
+  /** A number that is not negative. The default is 0. */
+  decimal(name: string): number {
+    const parse = (text: string) => (Number(text) >= 0 ? Number(text) : null);
+    return this.#read(name, 0, (values) => parsedIn(values, name, 0, 'a number such as 1.1', parse));
+  }
+
   size(name: string): number {
     return this.#read(name, 0, (values) => parsedIn(values, name, 0, 'a size such as 10MB', sizeOf));
   }

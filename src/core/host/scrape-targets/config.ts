@@ -105,7 +105,7 @@ function remoteWriteAdvice(file: string, written: unknown): string {
 export function readConfig(file: string, document: ConfigDocument, context: ConfigContext): Config {
   return readFields(file, document, context.findings, (top) => {
     const fields = top.map('global');
-    const global = readShared(fields, null, context);
+    const global = readShared(fields, null);
     fields.mention('note', ['query_log_file'], 'is not written');
     fields.mention('unsupported', ['rule_query_offset'], 'is not supported: set query_offset in each group of rules');
     top.mention('unsupported', ['remote_write'], remoteWriteAdvice(file, top.values['remote_write']));

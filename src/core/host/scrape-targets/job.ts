@@ -2,6 +2,8 @@
 import { describeError } from '../../base/errors.ts';
 import type { Millis } from '../../base/ids.ts';
 import { limits } from '../../base/limits.ts';
+import { type HistogramRules, schemaOfFactor } from '../../data/protocols/scrape/histogram-rules.ts';
+import { acceptOfProtobuf, PROTOBUF_ACCEPT } from '../../data/protocols/scrape/protobuf-page.ts';
 import type { PageRules } from '../../data/protocols/scrape/scrape.ts';
 import { durationText } from '../../base/text/units.ts';
 import type { Fields, Place } from './config-fields.ts';
@@ -23,8 +25,12 @@ export interface Shared {
   readonly timeoutMs: Millis;
   /** 0 is no limit. */
   readonly limits: Readonly<Record<string, number>>;
-  /** The items of `scrape_protocols`, in lower case. */
+  /** The items of `scrape_protocols`, in lower case. Empty if it is not set. */
   readonly protocols: readonly string[];
+  /** Null if `scrape_native_histograms` is not set. */
+  readonly scrapesNative: boolean | null;
+  readonly convertsClassic: boolean;
+  readonly alwaysScrapesClassic: boolean;
   readonly validation: 'utf8' | 'legacy';
   /** How a target should write the names that Prometheus 2 does not allow. */
   readonly escaping: (typeof ESCAPINGS)[number];
@@ -33,6 +39,8 @@ export interface Shared {
 export interface Job extends Shared {
   /** The header `Accept`. */
   readonly accept: string;
+  /** That of a second request, which gets only the native histograms; '' if the job has chosen its formats. */
+  readonly secondAccept: string;
   readonly name: string;
   readonly place: Place;
   /** Equal for two jobs with the same settings. It may hold secrets. */
@@ -56,6 +64,7 @@ export interface Job extends Shared {
 }
 
 const PROTOCOLS: Readonly<Record<string, string>> = {
+  prometheusproto: PROTOBUF_ACCEPT,
   'openmetricstext1.0.0': 'application/openmetrics-text;version=1.0.0',
   'openmetricstext0.0.1': 'application/openmetrics-text;version=0.0.1',
   'prometheustext1.0.0': 'text/plain;version=1.0.0',
@@ -63,10 +72,19 @@ const PROTOCOLS: Readonly<Record<string, string>> = {
 };
 
 /** Programs spell some series differently in each format, so the agent asks for the same ones as Prometheus. */
-function acceptOf({ protocols, escaping }: Shared, { version }: Dialect): string {
+function acceptOf({ protocols: given, escaping }: Shared, { native }: HistogramRules, { version }: Dialect): string {
+  const isUsual = (name: string) =>
+    name === 'prometheusproto' ? native === 'on' : version === 3 || name !== 'prometheustext1.0.0';
+  const protocols = given.length > 0 ? given : Object.keys(PROTOCOLS).filter(isUsual);
   const names = (type: string) => (version === 3 && type.endsWith('1.0.0') ? `;escaping=${escaping}` : '');
   const types = protocols.flatMap((name) => (Object.hasOwn(PROTOCOLS, name) ? (PROTOCOLS[name] ?? []) : []));
   return [...[...new Set(types)].map((type, at) => `${type}${names(type)};q=0.${6 - at}`), '*/*;q=0.1'].join();
+}
+
+/** The second request asks for the same escaping as the first, so that both forms of a histogram have the same labels. */
+function secondAcceptOf({ protocols, escaping }: Shared, { native }: HistogramRules, { version }: Dialect): string {
+  if (native !== 'extra' || protocols.length > 0) return '';
+  return acceptOfProtobuf(version === 3 ? `;escaping=${escaping}` : '');
 }
 
 /** A job that sets its validation does not inherit the escaping. */
@@ -85,7 +103,7 @@ function readNameSchemes(fields: Fields, outer: Shared | null): Pick<Shared, 'va
 }
 
 /** @param outer the settings of `global`; null to read these. */
-export function readShared(fields: Fields, outer: Shared | null, dialect: Dialect): Shared {
+export function readShared(fields: Fields, outer: Shared | null): Shared {
   const intervalMs = fields.duration('scrape_interval', outer?.intervalMs ?? 60_000);
   const timeoutMs = fields.duration('scrape_timeout', Math.min(intervalMs, outer?.timeoutMs ?? 10_000));
   const { intervalMinMs } = limits.scrape;
@@ -103,20 +121,18 @@ export function readShared(fields: Fields, outer: Shared | null, dialect: Dialec
       'scrape_interval',
       'with an interval of 5m or more, queries find the series only for 5m after each scrape; use last_over_time',
     );
-  const native = ['scrape_native_histograms', 'convert_classic_histograms_to_nhcb'];
-  fields.mention('unsupported', native, 'is not supported: only classic histograms are scraped');
   fields.mention('unsupported', ['extra_scrape_metrics'], 'is not supported');
   fields.mention('note', ['scrape_failure_log_file'], "is not written; failures are in the agent's log");
-  fields.accept('always_scrape_classic_histograms');
   const protocols = fields.texts('scrape_protocols').map((name) => name.toLowerCase());
-  if (protocols.includes('prometheusproto'))
-    fields.report('note', 'scrape_protocols', 'PrometheusProto is not asked for: pages are scraped as text');
-  const usual = Object.keys(PROTOCOLS).filter((name) => dialect.version === 3 || name !== 'prometheustext1.0.0');
+  const native = 'scrape_native_histograms';
   const limitOf = (name: string) => (name === 'body_size_limit' ? fields.size(name) : fields.count(name));
   return {
     ...{ intervalMs, timeoutMs },
     limits: Object.fromEntries(LIMITS.map((name) => [name, limitOf(name) || (outer?.limits[name] ?? 0)])),
-    protocols: protocols.length > 0 ? protocols : (outer?.protocols ?? usual),
+    protocols: protocols.length > 0 ? protocols : (outer?.protocols ?? []),
+    scrapesNative: fields.has(native) ? fields.flag(native) : (outer?.scrapesNative ?? null),
+    convertsClassic: fields.flag('convert_classic_histograms_to_nhcb', outer?.convertsClassic),
+    alwaysScrapesClassic: fields.flag('always_scrape_classic_histograms', outer?.alwaysScrapesClassic),
     ...readNameSchemes(fields, outer),
   };
 }
@@ -147,6 +163,19 @@ function illegalName(labels: ReadonlyMap<string, string>, { validation }: Shared
     : `metric_name_validation_scheme: legacy does not allow the name ${JSON.stringify(name.slice(0, 100))}`;
 }
 
+function readHistogramRules(fields: Fields, shared: Shared): HistogramRules {
+  const { scrapesNative, convertsClassic: converts, alwaysScrapesClassic } = shared;
+  // Before 3.8, Prometheus stores converted histograms only with the flag for native ones.
+  const native = (scrapesNative ?? converts) ? 'on' : scrapesNative === false ? 'off' : 'extra';
+  return {
+    native,
+    converts,
+    keepsClassic: fields.flag('scrape_classic_histograms', alwaysScrapesClassic) || (native !== 'on' && !converts),
+    schemaMax: schemaOfFactor(fields.decimal('native_histogram_min_bucket_factor')),
+    bucketsMax: fields.count('native_histogram_bucket_limit') || Infinity,
+  };
+}
+
 function readPageRules(fields: Fields, shared: Shared, dialect: Dialect): PageRules {
   const relabel = readRelabelling(fields, 'metric_relabel_configs', dialect);
   return {
@@ -156,6 +185,8 @@ function readPageRules(fields: Fields, shared: Shared, dialect: Dialect): PageRu
     normalizesBounds: dialect.version === 3,
     sampleLimit: shared.limits['sample_limit'] || Infinity,
     sizeLimit: shared.limits['body_size_limit'] || Infinity,
+    histograms: readHistogramRules(fields, shared),
+    fallsBackToProtobuf: fields.text('fallback_scrape_protocol').toLowerCase() === 'prometheusproto',
     relabel(labels) {
       try {
         if (!relabel(labels) || labels.size === 0) return null;
@@ -169,13 +200,13 @@ function readPageRules(fields: Fields, shared: Shared, dialect: Dialect): PageRu
 }
 
 export function readJob(fields: Fields, global: Shared, context: SourceContext): Job {
-  const shared = readShared(fields, global, context);
-  fields.accept('fallback_scrape_protocol', 'scrape_classic_histograms');
-  fields.accept('native_histogram_bucket_limit', 'native_histogram_min_bucket_factor');
+  const shared = readShared(fields, global);
   const [http, sources] = [readHttpSettings(fields, context.locate), readSources(fields, context)];
+  const rules = readPageRules(fields, shared, context);
   return {
     ...{ ...shared, http, sources },
-    accept: acceptOf(shared, context),
+    accept: acceptOf(shared, rules.histograms, context),
+    secondAccept: secondAcceptOf(shared, rules.histograms, context),
     name: fields.required('job_name'),
     place: fields.placeOf('job_name'),
     fingerprint: JSON.stringify([fields.values, shared, http, sources]),
@@ -184,6 +215,6 @@ export function readJob(fields: Fields, global: Shared, context: SourceContext):
     params: fields.entries('params', (map, name) => map.texts(name)),
     acceptsGzip: fields.flag('enable_compression', true),
     relabel: readRelabelling(fields, 'relabel_configs', context),
-    rules: readPageRules(fields, shared, context),
+    rules,
   };
 }

@@ -29,9 +29,9 @@ export function findCadvisor({ hostId, clock, file, nodeMetrics }: Ports) {
   const watch = remembered(
     (target: ScrapedTarget): ScrapedTarget => ({
       ...target,
-      async *read(pace, signal) {
+      async *read(...request) {
         let before = '\n';
-        for await (const piece of target.read(pace, signal)) {
+        for await (const piece of target.read(...request)) {
           const hasLine =
             piece.includes(LINE_START) || (before + piece.slice(0, LINE_START.length)).includes(LINE_START);
           if (hasLine && keeps(target, [SHARED])) foundUntil = clock.monotonic() + KEPT_MS + target.intervalMs;

@@ -37,12 +37,12 @@ export function nodeMetricsOf(hostId: HostId, root: string, page: NodePage | und
 
   const watch = (target: ScrapedTarget): ScrapedTarget => ({
     ...target,
-    async *read(pace, signal) {
+    async *read(...request) {
       let lines = '';
       let rest = '';
       let exporters: readonly Exporter[] = [];
       try {
-        for await (const piece of target.read(pace, signal)) {
+        for await (const piece of target.read(...request)) {
           const text = rest + piece;
           if (lines.length < LINE_MAX * 4) lines += text.match(TELLING)?.join('') ?? '';
           rest = text.slice(text.lastIndexOf('\n') + 1).slice(0, LINE_MAX);

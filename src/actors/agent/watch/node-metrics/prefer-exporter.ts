@@ -32,14 +32,14 @@ export function preferExporter(
   const watch = remembered(
     (target: ScrapedTarget): ScrapedTarget => ({
       ...target,
-      async *read(pace, signal) {
+      async *read(...request) {
         const values = new Map<string, number>();
         const before = readStat();
         let rest = '';
         let isOwn = false;
         let hasDisk = false;
         try {
-          for await (const piece of target.read(pace, signal)) {
+          for await (const piece of target.read(...request)) {
             const text = rest + piece;
             for (const [, name = '', value] of text.matchAll(TELLING)) values.set(name, Number(value));
             hasDisk ||= showsDisk(text);

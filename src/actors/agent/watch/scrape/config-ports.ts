@@ -12,6 +12,9 @@ export interface ConfigFiles {
   list(directory: string): Promise<readonly string[]>;
 }
 
+/** Takes the `Content-Type` and the body of a page, and gives its text. Returns null for a page that is text already. */
+export type Decode = (type: string, body: AsyncIterable<Uint8Array>) => AsyncIterable<string> | Iterable<string> | null;
+
 /** The options of transports/fetch-page.ts that a configuration sets. */
 export interface PageOptions {
   readonly timeoutMs: Millis;
@@ -28,6 +31,7 @@ export interface PageOptions {
   readonly connectHeaders?: Readonly<Record<string, string>>;
   readonly socketPath?: string | undefined;
   readonly pool?: { readonly idleMs: Millis };
+  readonly decode?: Decode | undefined;
   /** The body of a POST. */
   readonly form?: string;
   /** The error for a status other than success has the fields `status` and `body`, with this much of the answer. */

@@ -22,7 +22,7 @@ import { runWork } from '../../../../streams/run-work.ts';
 import { sleep } from '../../../../streams/time/sleep.ts';
 import { createProblemLog } from '../../../../streams/problem-log.ts';
 import { createClusterJobs } from './cluster-jobs.ts';
-import type { ConfigPorts, Found } from './config-ports.ts';
+import type { ConfigPorts, Decode, Found } from './config-ports.ts';
 import { createHttpAccess, type HttpAccess } from './http-access.ts';
 import { type LoadedConfig, loadConfig, md5, readTexts, type Texts } from './load-config.ts';
 import type { ScrapedTarget } from './running-target.ts';
@@ -101,11 +101,13 @@ function scraped({ job, access }: RunningJob, { secretUrl, ...target }: JobTarge
   const idleMs = Math.min(2 * target.intervalMs, limits.scrape.idleMaxMs);
   const pool = cached(pools, target.labels, () => ({ idleMs }));
   const limit = job.limits['target_limit'] || Infinity;
-  function read(_: unknown, signal: AbortSignal): AsyncIterable<string> {
+  function read(_: unknown, signal: AbortSignal, decode?: Decode): AsyncIterable<string> {
     if (count > limit) throw new Error(`target_limit exceeded: ${count} is more than ${limit}`);
-    return access(secretUrl, signal, { timeoutMs, headers, pool });
+    return access(secretUrl, signal, { timeoutMs, headers, pool, decode });
   }
-  return { ...target, rules: job.rules, read };
+  const readProtobuf: ScrapedTarget['readProtobuf'] = (signal, waitMs, decode) =>
+    access(secretUrl, signal, { timeoutMs: waitMs, headers: { ...headers, accept: job.secondAccept }, pool, decode });
+  return { ...target, rules: job.rules, read, readProtobuf: job.secondAccept === '' ? undefined : readProtobuf };
 }
 
 /** Keeps a source running for each setting of the jobs. @param changed is called when a source has a new answer. */

@@ -8,8 +8,9 @@ import { describeError } from '../../../../core/base/errors.ts';
 import { hash32 } from '../../../../core/base/hash.ts';
 import type { Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
+import { ONLY_CLASSIC, USUAL_HISTOGRAMS } from '../../../../core/data/protocols/scrape/histogram-rules.ts';
 import { KnownSeries } from '../../../../core/data/protocols/scrape/known-series.ts';
-import { endSeries, Scrape, type ScrapeOptions } from '../../../../core/data/protocols/scrape/scrape.ts';
+import { endSeries, Scrape, type ScrapeOptions, type Send } from '../../../../core/data/protocols/scrape/scrape.ts';
 import type { Owns, TargetState } from '../../../../core/host/scrape-targets/target-state.ts';
 import type { Target } from '../../../../core/host/scrape-targets/target.ts';
 import { ServiceDown } from '../../../../core/host/services/scrape-error.ts';
@@ -18,12 +19,24 @@ import type { Clock, Timer } from '../../../../streams/time/clock.ts';
 import { createPace, type Pace, runPaced } from '../../../../streams/run-work.ts';
 import { createProblemLog } from '../../../../streams/problem-log.ts';
 import { compressSnappy } from '../../../base/stores/snappy.ts';
+import type { Decode } from './config-ports.ts';
+import { decoderOf, SecondRequest } from './native-histograms.ts';
 
 export interface ScrapedTarget extends Target, Pick<ScrapeOptions, 'rules' | 'namesError' | 'isBare' | 'canEnd'> {
   /** Gives the pieces of its page. Throws if it does not respond in time. */
-  readonly read: (pace: Pace, signal: AbortSignal) => AsyncIterable<string>;
+  readonly read: (pace: Pace, signal: AbortSignal, decode?: Decode) => AsyncIterable<string>;
+  /** Asks for the same page in protobuf. Only a target that may get a second request has it (native-histograms.ts). */
+  readonly readProtobuf?:
+    | ((signal: AbortSignal, timeoutMs: Millis, decode: Decode) => AsyncIterable<string>)
+    | undefined;
   /** Says why its server is down, or gives ''. The reader of a service has a page even then. */
   readonly outage?: () => string;
+}
+
+/** The compressed requests of a scrape. */
+export interface Bodies {
+  readonly bodies: Uint8Array[];
+  readonly histogramBodies: Uint8Array[];
 }
 
 export interface RunningTargetPorts {
@@ -33,14 +46,17 @@ export interface RunningTargetPorts {
   /** Returns false if a page that could not be fetched must leave no `up` and no stale markers. */
   readonly recordsFailure?: ((target: Pick<Target, 'key' | 'isLoopback'>, beganAt: Millis) => boolean) | undefined;
   readonly options?: Partial<ScrapeOptions['limits']>;
-  /** Takes the compressed requests of a scrape. */
-  readonly record: (target: ScrapedTarget, bodies: Uint8Array[], at: Millis) => void;
+  readonly record: (target: ScrapedTarget, bodies: Bodies, at: Millis) => void;
+  /** True while the brokers are known to store no native histograms. Only classic ones are scraped then. */
+  readonly refusesHistograms: () => boolean;
   /** Aborted when the agent stops. */
   readonly signal: AbortSignal;
 }
 
 type Outcome = Pick<TargetState, 'health' | 'lastError' | 'lastScrapeMs' | 'durationMs' | 'samples'>;
 const UNKNOWN: Outcome = { health: 'unknown', lastError: '', lastScrapeMs: 0, durationMs: 0, samples: 0 };
+
+const NOT_YET = 'only its classic histograms are stored, until all brokers are upgraded and none has --hold-formats';
 
 /** A scrape that begins within this time of its turn gets the timestamp of its turn. */
 const slackOf = ({ intervalMs }: Target): Millis => Math.min(1_000, intervalMs / 2);
@@ -56,6 +72,7 @@ export class RunningTarget {
   readonly #ports: RunningTargetPorts;
   readonly #report: (problem: string) => void;
   readonly #reportRefusal: (problem: string) => void;
+  readonly #second: SecondRequest;
   #target: ScrapedTarget;
   #known: KnownSeries | null = null;
   #outcome = UNKNOWN;
@@ -75,6 +92,7 @@ export class RunningTarget {
     this.#report = createProblemLog(target.url, ports);
     const instance = target.rules === undefined ? '' : ` at ${target.labels['instance']}`;
     this.#reportRefusal = createProblemLog(`storing the samples of ${target.job}${instance}`, ports);
+    this.#second = new SecondRequest(createProblemLog(`asking ${target.url} for native histograms`, ports));
     this.#isOwned = ports.owns === undefined;
     this.#waitFrom(ports.clock.now());
   }
@@ -163,15 +181,18 @@ export class RunningTarget {
   }
 
   async #scrape(target: ScrapedTarget, at: Millis): Promise<void> {
-    const { clock, signal, options, recordsFailure } = this.#ports;
+    const { clock, signal, options, recordsFailure, refusesHistograms } = this.#ports;
     const { rules, namesError = false, isBare = false, canEnd = false } = target;
     const known = (this.#known ??= new KnownSeries(target.labels));
     const bounds = { ...limits.scrape, ...options };
+    const wanted = rules?.histograms ?? USUAL_HISTOGRAMS;
+    const isRefused = refusesHistograms();
     const scrape = new Scrape({
       known,
       at,
       number: ++this.#scrapes,
       rules,
+      histograms: isRefused ? ONLY_CLASSIC : wanted,
       namesError,
       isBare,
       canEnd,
@@ -181,7 +202,7 @@ export class RunningTarget {
     const began = clock.monotonic();
     let isRecorded = true;
     try {
-      for await (const piece of target.read(pace, signal)) {
+      for await (const piece of target.read(pace, signal, decoderOf(target, scrape, pace, false))) {
         await runPaced(scrape.read(piece), pace);
         if (scrape.isCut) break;
       }
@@ -190,29 +211,30 @@ export class RunningTarget {
       isRecorded = recordsFailure?.(target, began) ?? true;
     }
     const durationMs = clock.monotonic() - began;
+    await this.#second.follow(target, scrape, at, durationMs, pace, signal);
     if (isRecorded) await this.#record(target, at, (send) => scrape.finish(durationMs, send));
-    const problems = scrape.problems.join('; ');
+    const isDenied = isRefused && scrape.isUp && (wanted.native === 'on' || wanted.converts);
+    const problems = [...scrape.problems, ...(isDenied ? [NOT_YET] : [])].join('; ');
     const outage = scrape.isUp ? (target.outage?.() ?? '') : '';
     const health = scrape.isUp && outage === '' ? 'up' : 'down';
-    const lastError = outage || (scrape.hasLosses ? problems : '');
+    const lastError = outage || (scrape.hasLosses || isDenied ? problems : '');
     this.#outcome = { health, lastError, lastScrapeMs: at, durationMs, samples: scrape.samples };
     this.#failure = '';
     this.#report(problems);
   }
 
-  async #record(
-    target: ScrapedTarget,
-    at: Millis,
-    write: (send: (request: Uint8Array) => void) => Work<void>,
-  ): Promise<void> {
+  async #record(target: ScrapedTarget, at: Millis, write: (send: Send) => Work<void>): Promise<void> {
     const { clock, signal, record } = this.#ports;
     const bodies: Uint8Array[] = [];
+    const histogramBodies: Uint8Array[] = [];
     await runPaced(
-      write((request) => bodies.push(compressSnappy(request))),
+      write((request, hasHistograms) =>
+        (hasHistograms === true ? histogramBodies : bodies).push(compressSnappy(request)),
+      ),
       createPace(clock, signal),
     );
     signal.throwIfAborted();
-    record(target, bodies, at);
+    record(target, { bodies, histogramBodies }, at);
   }
 
   #failed(error: unknown): void {

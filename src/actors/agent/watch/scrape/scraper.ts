@@ -12,6 +12,7 @@ import { instanceName } from '../../../../core/base/instances.ts';
 import type { Labels } from '../../../../core/data/model/labels.ts';
 import { limits } from '../../../../core/base/limits.ts';
 import { vedette } from '../../../../core/data/proto/proto.ts';
+import { acceptOfProtobuf } from '../../../../core/data/protocols/scrape/protobuf-page.ts';
 import { configPage } from '../../../../core/host/scrape-targets/config-series.ts';
 import { secretsHider } from '../../../../core/host/scrape-targets/shown-target.ts';
 import type { ScrapeTargets } from '../../../../core/host/scrape-targets/target-state.ts';
@@ -21,9 +22,10 @@ import type { AgentScraper } from '../../agent.ts';
 import type { CounterFile } from '../host/counter-file.ts';
 import type { Loss } from '../../losses.ts';
 import { createProblemLog } from '../../../../streams/problem-log.ts';
+import type { PageOptions } from './config-ports.ts';
 import type { ConfigTargets } from './config-targets.ts';
 import { watchEarlierTargets } from './earlier-targets.ts';
-import { RunningTarget, type RunningTargetPorts, type ScrapedTarget } from './running-target.ts';
+import { type Bodies, RunningTarget, type RunningTargetPorts, type ScrapedTarget } from './running-target.ts';
 import { type ScrapeSenderPorts, startScrapeSender } from './scrape-sender.ts';
 import { textfilePage } from './textfiles.ts';
 
@@ -63,7 +65,11 @@ export interface ScraperPorts
   /** The interval of `targets` and `textfiles`. */
   readonly intervalMs: Millis;
   /** Gives the pieces of a page of `targets`. Throws if the service does not respond in time. */
-  readonly fetchPage: (url: string, signal: AbortSignal) => AsyncIterable<string>;
+  readonly fetchPage: (
+    url: string,
+    signal: AbortSignal,
+    options?: Partial<Pick<PageOptions, 'timeoutMs' | 'headers' | 'decode'>>,
+  ) => AsyncIterable<string>;
   readonly nodeMetrics?: NodeMetrics | undefined;
   readonly found?: FoundTargets | undefined;
   /** Starts the pages of --scripts and --disks, and returns a function that stops them. A page may be added at any time. */
@@ -96,8 +102,12 @@ function ownTargets(ports: ScraperPorts): ScrapedTarget[] {
   const { hostId, intervalMs, textfiles } = ports;
   const own = (job: string, url: string, read: ScrapedTarget['read']): ScrapedTarget =>
     ownTarget(hostId, { job, url, read, intervalMs });
-  const targets = ports.targets.map(({ job, url }) =>
-    own(job, withoutSecrets(url), (_, signal) => ports.fetchPage(url, signal)),
+  const targets = ports.targets.map(
+    ({ job, url }): ScrapedTarget => ({
+      ...own(job, withoutSecrets(url), (_, signal, decode) => ports.fetchPage(url, signal, { decode })),
+      readProtobuf: (signal, timeoutMs, decode) =>
+        ports.fetchPage(url, signal, { timeoutMs, decode, headers: { accept: acceptOfProtobuf('') } }),
+    }),
   );
   const node = ports.nodeMetrics?.read;
   // Its own key leaves the name `node` to --scrape, too.
@@ -192,16 +202,19 @@ export function startScraper(ports: ScraperPorts): Scraper {
     return running.has(key);
   }
 
-  function record({ key, job, labels, rules }: ScrapedTarget, bodies: Uint8Array[], at: Millis): void {
+  function record({ key, job, labels, rules }: ScrapedTarget, bodies: Bodies, at: Millis): void {
     // The session shows that the agent's own host is alive. With `honor_labels`, a page may be about any host.
     const showsLife = rules !== undefined && (rules.honorsLabels || labels['instance'] !== instanceName(hostId));
-    queue.append(vedette.v1.QueuedScrape.encode({ hostId, job, bodies, target: key, showsLife }).finish(), 1, at);
+    queue.append(vedette.v1.QueuedScrape.encode({ hostId, job, target: key, showsLife, ...bodies }).finish(), 1, at);
     sampledRows++;
     sender.recorded();
   }
 
   const sender = startScrapeSender({ ...ports, answered, signal });
-  const [own, targetPorts] = [ownTargets(ports), { ...ports, record, signal }];
+  const [own, targetPorts] = [
+    ownTargets(ports),
+    { ...ports, record, signal, refusesHistograms: sender.refusesHistograms },
+  ];
   const earlier = earlierTargets(ports, targetPorts);
   let given: readonly ScrapedTarget[] = [];
   let found: readonly ScrapedTarget[] = [];

@@ -24,10 +24,18 @@ const TYPES: Readonly<Record<PromqlType, number>> = {
 const [SYMBOL, TIME_SERIES] = [0x22, 0x2a];
 const [LABELS, SAMPLE, METADATA] = [0x0a, 0x12, 0x2a];
 const [VALUE, TIMESTAMP, METRIC_TYPE] = [0x09, 0x10, 0x08];
+const NATIVE_HISTOGRAM = 0x1a;
+const HISTOGRAM_SUM = 0x19;
+const HISTOGRAM_TIMESTAMP = 0x78;
 const STALE_MARKER = 0x7ff0000000000002n;
 
 /** Units of work (core/base/work.ts) to find the place of a sample. */
 const ORDER_UNITS = 100;
+
+/** A histogram becomes many samples in a broker, about one for this many bytes of its message. */
+const PART_BYTES = 4;
+/** The message of a stale marker has only the sum, which is added like the time. */
+const NO_HISTOGRAM = new Uint8Array(0);
 
 const utf8 = new TextEncoder();
 
@@ -53,19 +61,25 @@ export function* compactOrder(samples: readonly Series[]): Work<number[]> {
 /** Collects samples. A full request is encoded, and given to `send`. */
 export class ScrapeEncoder {
   readonly #send: (request: Uint8Array) => void;
+  readonly #histograms: readonly Uint8Array[] | undefined;
   #draft: Draft | null = null;
 
-  /** @param send must copy the bytes that it keeps. */
-  constructor(send: (request: Uint8Array) => void) {
+  /**
+   * @param send must copy the bytes that it keeps.
+   * @param histograms messages without a time. With them, all samples are native histograms, and a value is a position in this list.
+   */
+  constructor(send: (request: Uint8Array) => void, histograms?: readonly Uint8Array[]) {
     this.#send = send;
+    this.#histograms = histograms;
   }
 
   /** @param value `STALE` for a stale marker. */
   add(series: Series, time: Millis, value: number): void {
     const draft = this.#draft;
-    if (draft !== null && (draft.samples === requestSeries || draft.size + series.size > requestLabelsSize))
+    if (draft !== null && (draft.samples >= requestSeries || draft.size + series.size > requestLabelsSize))
       this.flush();
-    (this.#draft ??= new Draft()).add(series, time, value);
+    const histogram = this.#histograms && (this.#histograms[value] ?? NO_HISTOGRAM);
+    (this.#draft ??= new Draft()).add(series, time, value, histogram);
   }
 
   flush(): void {
@@ -91,11 +105,11 @@ class Draft {
     this.#symbols.text(SYMBOL, '');
   }
 
-  add({ words, type, size }: Series, time: Millis, value: number): void {
+  add({ words, type, size }: Series, time: Millis, value: number, histogram: Uint8Array | undefined): void {
     this.samples++;
     this.size += size;
     const out = this.#series;
-    out.reserve(64 + 5 * words.length);
+    out.reserve(64 + 5 * words.length + (histogram?.length ?? 0));
     const series = out.begin(TIME_SERIES);
     const labels = out.begin(LABELS);
     for (let at = 0; at < words.length; at++) {
@@ -104,17 +118,33 @@ class Draft {
       out.varint(word.position);
     }
     out.end(labels);
-    const sample = out.begin(SAMPLE);
-    out.varint(VALUE);
-    out.double(value);
-    out.varint(TIMESTAMP);
-    out.varint(time);
-    out.end(sample);
+    if (histogram === undefined) {
+      const sample = out.begin(SAMPLE);
+      out.varint(VALUE);
+      out.double(value);
+      out.varint(TIMESTAMP);
+      out.varint(time);
+      out.end(sample);
+    } else this.#addHistogram(histogram, time);
     const metadata = out.begin(METADATA);
     out.varint(METRIC_TYPE);
     out.varint(TYPES[type]);
     out.end(metadata);
     out.end(series);
+  }
+
+  #addHistogram(histogram: Uint8Array, time: Millis): void {
+    this.samples += Math.ceil(histogram.length / PART_BYTES);
+    const out = this.#series;
+    const start = out.begin(NATIVE_HISTOGRAM);
+    out.append(histogram);
+    if (histogram === NO_HISTOGRAM) {
+      out.varint(HISTOGRAM_SUM);
+      out.double(STALE);
+    }
+    out.varint(HISTOGRAM_TIMESTAMP);
+    out.varint(time);
+    out.end(start);
   }
 
   #addSymbol(word: Word): void {

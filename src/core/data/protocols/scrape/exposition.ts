@@ -1,4 +1,4 @@
-// Reads the lines of the text formats in which programs serve their metrics: that of Prometheus, and OpenMetrics.
+// Reads and writes the lines of the text formats in which programs serve their metrics: that of Prometheus, and OpenMetrics.
 //
 //   # TYPE http_requests_total counter
 //   http_requests_total{method="get",code="200"} 1027 1700000000000
@@ -9,6 +9,7 @@
 import type { Millis } from '../../../base/ids.ts';
 import { limits } from '../../../base/limits.ts';
 import type { PromqlType } from '../../prometheus/series.ts';
+import type { prometheus } from '../../proto/proto.ts';
 
 const { lineLabelsMax } = limits.scrape;
 
@@ -99,6 +100,36 @@ function unquote(text: string): string {
   if (text[0] !== '"') return text;
   const inner = text.slice(1, -1);
   return inner.includes('\\') ? inner.replace(/\\([\\"n])/g, (_, sign: string) => (sign === 'n' ? '\n' : sign)) : inner;
+}
+
+const PLAIN_NAME = new RegExp(`^${NAME}$`);
+const PLAIN_LABEL = /^[A-Za-z_]\w*$/;
+const SPECIAL = /["\\\n]/;
+
+const quote = (text: string): string =>
+  `"${SPECIAL.test(text) ? text.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n') : text}"`;
+
+export const writeName = (name: string): string => (PLAIN_NAME.test(name) ? name : quote(name));
+
+/** The opposite of `readSeries`. */
+export function writeSeries(name: string, labels: readonly prometheus.ILabel[]): string {
+  const isPlain = PLAIN_NAME.test(name);
+  let inner = isPlain ? '' : quote(name);
+  for (const { name: given, value } of labels) {
+    const label = given ?? '';
+    inner += `${inner && ','}${PLAIN_LABEL.test(label) ? label : quote(label)}=${quote(value ?? '')}`;
+  }
+  return `${isPlain ? name : ''}${inner && `{${inner}}`}`;
+}
+
+/** Go's shortest form of a number, with `.0` after a whole one. */
+export function boundText(text: string): string {
+  const bound = Number(text);
+  if (!Number.isFinite(bound) || text.trim() === '') return text;
+  const size = Math.abs(bound);
+  if (size >= 1e6 || (size > 0 && size < 1e-4))
+    return bound.toExponential().replace(/e([+-])(\d)$/, (_, sign: string, digit: string) => `e${sign}0${digit}`);
+  return Number.isInteger(bound) ? `${bound}.0` : String(bound);
 }
 
 /** For each type of a family of metrics: the type of its series, and the endings that their names may have. */

@@ -3,7 +3,7 @@ import type { Millis } from '../../../base/ids.ts';
 import { limits } from '../../../base/limits.ts';
 import type { PromqlType } from '../../prometheus/series.ts';
 import { sizeText } from '../../../base/text/units.ts';
-import { readSeries } from './exposition.ts';
+import { boundText, readSeries } from './exposition.ts';
 import type { Shaped } from './scrape.ts';
 
 /** A name or a value of a label. All series of a service share it. */
@@ -56,22 +56,14 @@ const { labelsMax, labelsSizeMax, wordsMax } = limits.scrape;
 
 const BOUNDS: Partial<Record<PromqlType, string>> = { histogram: 'le', summary: 'quantile' };
 
-/** Go's shortest form of a number, with `.0` after a whole one. */
-function boundText(text: string): string {
-  const bound = Number(text);
-  if (!Number.isFinite(bound) || text.trim() === '') return text;
-  const size = Math.abs(bound);
-  if (size >= 1e6 || (size > 0 && size < 1e-4))
-    return bound.toExponential().replace(/e([+-])(\d)$/, (_, sign: string, digit: string) => `e${sign}0${digit}`);
-  return Number.isInteger(bound) ? `${bound}.0` : String(bound);
-}
-
 export class KnownSeries {
   /** Stands for all series while their page keeps its shape. */
   shaped: Shaped | null = null;
   /** The scrapes in a row without a new series, and how many of them a shape needs. */
   calm = 0;
   calmNeeded = 0;
+  /** The series of its native histograms. They are kept apart, so that the others can have a shape. */
+  histograms: KnownSeries | null = null;
   readonly #added: ReadonlyMap<string, string>;
   readonly #byText = new Map<string, Series>();
   readonly #byKey = new Map<string, Series>();
@@ -86,6 +78,11 @@ export class KnownSeries {
   /** @param added labels that every series gets. */
   constructor(added: Readonly<Record<string, string>>) {
     this.#added = new Map(Object.entries(added));
+  }
+
+  /** Creates `histograms` if it is missing. */
+  withHistograms(): KnownSeries {
+    return (this.histograms ??= new KnownSeries(Object.fromEntries(this.#added)));
   }
 
   all(): Iterable<Series> {

@@ -39,7 +39,6 @@ const FOR_ALL_ENDPOINTS = [
   'scrapeNativeHistograms',
   'convertClassicHistogramsToNHCB',
   'nativeHistogramBucketLimit',
-  'nativeHistogramMinBucketFactor',
 ];
 /** The other fields differ only in their case. */
 const MONITOR_NAMES: Readonly<Record<string, string>> = {
@@ -89,6 +88,9 @@ const ownRules = (endpoint: Spec, name: string): Json[] =>
     ...(rule.get('replacement') !== undefined && { replacement: rule.get('replacement') }),
   }));
 
+/** Programs in Go write the quantity 1.1 as `1100m`. */
+const decimalOf = (quantity: string): string => quantity.replace(/^(\d+)m$/, '$1e-3').replace(/^(\d+)u$/, '$1e-6');
+
 function endpointJob(monitor: Monitor, spec: Spec, endpoint: Spec, at: number, context: JobContext & AccessContext) {
   const isService = monitor.kind === 'ServiceMonitor';
   const item = {
@@ -96,6 +98,7 @@ function endpointJob(monitor: Monitor, spec: Spec, endpoint: Spec, at: number, c
     ...spec.copy(...FOR_ALL_ENDPOINTS),
     ...endpoint.copy('scheme', 'params', 'scrapeTimeout', 'followRedirects', 'enableHttp2'),
     ...endpoint.copy('honorLabels', 'honorTimestamps', 'trackTimestampsStaleness'),
+    native_histogram_min_bucket_factor: decimalOf(spec.text('nativeHistogramMinBucketFactor')),
     job_name: `${isService ? 'service' : 'pod'}Monitor/${monitor.namespace}/${monitor.name}/${at}`,
     scrape_interval: endpoint.text('interval'),
     metrics_path: endpoint.text('path') || '/metrics',
@@ -106,12 +109,13 @@ function endpointJob(monitor: Monitor, spec: Spec, endpoint: Spec, at: number, c
   const { job, findings } = readItem(item, isService ? 'endpointslice' : 'pod', hasNode, context);
   const tenant = context.settings.account.namespaces.includes(monitor.namespace) ? undefined : monitor.namespace;
   const chosen = JSON.stringify([tenant, spec.get('selector'), spec.get('namespaceSelector')]);
+  const { honorsLabels, histograms } = job.rules;
   return {
     job: {
       ...job,
       tenant,
       fingerprint: job.fingerprint + chosen,
-      reading: JSON.stringify([job.http, job.limits, job.rules.honorsLabels, item.metric_relabel_configs]),
+      reading: JSON.stringify([job.http, job.limits, honorsLabels, histograms, item.metric_relabel_configs]),
     },
     findings,
   };
