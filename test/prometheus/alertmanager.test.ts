@@ -14,6 +14,7 @@ import * as assert from 'uvu/assert';
 import { stringify } from 'yaml';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { managedBroker } from '../support/managed-broker.ts';
+import { peerProgram } from '../support/peer-programs.ts';
 import { fc } from '../support/fast-check.ts';
 import { CASE_LABELS, MESSAGE_CASES } from '../support/message-cases.ts';
 import { tempDirectory } from '../support/temp.ts';
@@ -32,20 +33,29 @@ function fileWith(name: string, content: string | object): string {
 }
 
 const NAMES = ['ops', 'null', 'team X', 'team-X', '数据库', 'a/b'];
-const name = fc.constantFrom('severity', 'team', 'alertname', 'instance');
+/** `match` and `match_re` take no other names. */
+const classicName = fc.constantFrom('severity', 'team', 'alertname', 'instance');
+/** The last two pairs are the same with underscores. */
+const name = fc.oneof(classicName, fc.constantFrom('team.name', 'team name', '团队', '环境'));
+const written = (label: string): string => (label.includes(' ') ? `"${label}"` : label);
 const value = fc.constantFrom('warning', 'db', 'db-1', 'web', 'drill');
-const pattern = fc.constantFrom('db|web', 'db.*', '.+', '.*', '^w.*$', '(?i)DB', 'd', String.raw`db-\d`, '|db');
+const pattern = fc.constantFrom('db|web', 'db.*', '.+', '.*', '^w.*$', '(?i)DB', 'd', String.raw`db-\\d`, '|db');
 const matcher = fc.oneof(
-  fc.tuple(name, fc.constantFrom('=', '!=', ' = '), fc.oneof(value, fc.constant('""'))).map((parts) => parts.join('')),
-  fc.tuple(name, fc.constantFrom('=~', '!~'), pattern).map(([label, op, text]) => `${label}${op}"${text}"`),
+  fc
+    .tuple(name.map(written), fc.constantFrom('=', '!=', ' = '), fc.oneof(value, fc.constant('""')))
+    .map((parts) => parts.join('')),
+  fc
+    .tuple(name.map(written), fc.constantFrom('=~', '!~'), pattern)
+    .map(([label, op, text]) => `${label}${op}"${text}"`),
+  classicName.map((label) => String.raw`${label}=~"db-\d"`),
 );
 
 const routeOf = (depth: number): fc.Arbitrary<object> =>
   fc
     .tuple(
       fc.oneof(
-        fc.record({ match: fc.dictionary(name, value, { maxKeys: 1 }) }),
-        fc.record({ match_re: fc.dictionary(name, pattern, { minKeys: 1, maxKeys: 1 }) }),
+        fc.record({ match: fc.dictionary(classicName, value, { maxKeys: 1 }) }),
+        fc.record({ match_re: fc.dictionary(classicName, pattern, { minKeys: 1, maxKeys: 1 }) }),
         fc.record({ matchers: fc.array(matcher, { minLength: 1, maxLength: 2 }) }),
       ),
       fc.record({ receiver: fc.constantFrom(...NAMES), continue: fc.boolean() }, { requiredKeys: [] }),
@@ -66,14 +76,17 @@ test('a drill names the receivers that amtool names, in random trees', async () 
       const path = fileWith('tree.yml', file);
       await broker.apply(file);
       for (const labels of all) {
-        const words = Object.entries(labels).map((pair) => pair.join('='));
-        const program = process.env['VEDETTE_AMTOOL'] ?? 'amtool';
-        const printed = execFileSync(program, ['config', 'routes', 'test', `--config.file=${path}`, ...words], {
-          encoding: 'utf8',
-          stdio: 'pipe',
-        });
+        const words = Object.entries(labels).map(([label, text]) => `${written(label)}=${text}`);
+        const printed = execFileSync(
+          peerProgram('amtool'),
+          ['config', 'routes', 'test', `--config.file=${path}`, ...words],
+          {
+            encoding: 'utf8',
+            stdio: 'pipe',
+          },
+        );
         const told = (await broker.drill({ labels })).receivers.map((one) => one.name);
-        // Newer versions print warnings first.
+        // amtool prints its warnings first.
         assert.equal(told, [...new Set(printed.trim().split('\n').at(-1)?.split(','))], words.join());
       }
     },
@@ -92,23 +105,29 @@ function configuration(url: string): object {
   const text = '{{ template "all" . }}';
   const slack = {
     api_url: `${url}/slack`,
-    channel: '#{{ .CommonLabels.team }}',
+    channel: '#{{ .CommonLabels.team }}-{{ index .CommonLabels "cost center" }}',
     send_resolved: true,
     title_link: '{{ .ExternalURL }}',
     fallback: '{{ .CommonLabels.Names | join "," }}',
     text,
     fields: [{ title: 'first', value: '{{ (index .Alerts 0).Annotations.summary }}', short: true }],
   };
-  const pagerduty = { url: `${url}/pagerduty`, routing_key: 'key', severity: 'critical', source: 'here' };
+  const details = {
+    names: '{{ .CommonLabels.Names | toJson }}',
+    texts: ['{{ .Status }}', '{{ len .Alerts }}', '1.5', 'yes', '', '[a, 2]', '- a\n- b', '{{ .CommonLabels.team }}'],
+  };
+  const pagerduty = { url: `${url}/pagerduty`, routing_key: 'key', severity: 'critical', source: 'here', details };
   return {
     templates: ['*.tmpl'],
     route: {
       receiver: 'all (others)',
-      group_by: ['site'],
+      group_by: ['site', '团队', '2', '10'],
       // Alertmanager sends an alert that is older than this at once, even before it has read the source that inhibits it.
       group_wait: '10s',
       group_interval: '2s',
       routes: [
+        { matchers: ['team_name="shop"'], receiver: 'null' },
+        { matchers: ['team.name=shop', String.raw`"cost center"=~"\u00fc.*"`], group_by: ['team.name'] },
         { match_re: { team: 'db|cache' }, matchers: ['site!="a\\"b"'], receiver: 'db', continue: true },
         { match: { team: 'db' }, receiver: 'db', group_by: ['...'], continue: true },
         { matchers: ['team=~".+"'], routes: [{ match: { severity: 'info' }, receiver: 'null' }] },
@@ -116,6 +135,7 @@ function configuration(url: string): object {
     },
     inhibit_rules: [
       { source_match: { severity: 'critical' }, target_match_re: { severity: 'warn.*' }, equal: ['site', 'team'] },
+      { source_matchers: ['级别=高'], target_matchers: ['"级别"="低"'], equal: ['team.name'] },
       // Alerts that fit both sides do not hold each other back.
       { source_matchers: ['team="cache"'], target_matchers: ['team="cache"'] },
     ],
@@ -128,13 +148,16 @@ function configuration(url: string): object {
 }
 
 const ALERTS = {
-  Down: { team: 'db', site: 'a', severity: 'critical' },
+  Down: { team: 'db', site: 'a', severity: 'critical', 'cost center': '7' },
   Slow: { team: 'db', site: 'a', severity: 'warning' },
   SlowElsewhere: { team: 'db', site: 'b "ü"\t', severity: 'warning' },
   Cold: { team: 'cache', site: 'a', job: 'z' },
   Colder: { team: 'cache', site: 'a', job: 'y', severity: 'page' },
   Note: { team: 'web', severity: 'info' },
   Lone: {},
+  Shop: { 'team.name': 'shop', 'cost center': 'ü\t1', 级别: '高' },
+  Held: { 'team.name': 'shop', 级别: '低' },
+  Pay: { 'team.name': 'pay', 级别: '低', 团队: '付', 环境: '测', 2: 'a', 10: 'b' },
 };
 
 type Body = Readonly<Record<string, unknown>>;
@@ -150,9 +173,43 @@ function comparable(path: string, body: Body): readonly [key: unknown, content: 
       { ...body, attachments: Object.fromEntries(set) },
     ];
   }
-  if (path !== 'pagerduty') return [body['groupKey'], body];
-  const { summary, severity, source } = body['payload'] as Body;
-  return [body['dedup_key'], [body['routing_key'], body['event_action'], summary, severity, source]];
+  // An early message, before all alerts have fired, changes the reason of the next one.
+  const reason = `${body['notification_reason']}`.replace('new alerts added', 'first notification');
+  if (path !== 'pagerduty') return [body['groupKey'], { ...body, notification_reason: reason }];
+  return [body['dedup_key'], [body['routing_key'], body['event_action'], body['payload']]];
+}
+
+/** An export changes nothing, a smaller file deletes the rest, and `check` fails for a service that vedette lacks. */
+async function replacesTheFile(alerts: (...words: string[]) => Promise<string>, http: string, dashboard: string) {
+  const exported = await alerts('export');
+  assert.not.match(exported, /\/ours\/|: key/);
+  const again = await alerts('apply', fileWith('export.yml', exported));
+  assert.not.match(again, /is stored\n|reach nobody/);
+  const smaller = fileWith('ours.yml', {
+    route: { receiver: 'db' },
+    receivers: [{ name: 'db', webhook_configs: [{ url: dashboard }] }],
+  });
+  const deleted = [...(await alerts('apply', smaller)).matchAll(/^(\S+) is deleted$/gm)].map((found) => found[1]);
+  assert.equal(deleted.sort(), [
+    'alertmanager-1',
+    'alertmanager-2',
+    'alertmanager-3',
+    'all-others',
+    'all-others-webhook',
+    'db-pagerduty',
+    'db-slack',
+  ]);
+  const deaf = fileWith('ours.yml', {
+    route: { receiver: 'null' },
+    receivers: [{ name: 'null' }, { name: 'tickets', jira_configs: [{ project: 'OPS' }] }],
+  });
+  await fetch(`http://${http}/api/v1/alerts/receivers/feed`, { method: 'DELETE' });
+  const checked = startVedette('alerts', 'check', deaf);
+  const applied = await alerts('apply', deaf);
+  assert.match(applied, /host-offline, reach nobody.*cpu-high, reach nobody/s);
+  assert.is(await checked.closed, 1);
+  for (const output of [checked.output(), applied])
+    assert.match(output, /jira_configs is not supported.*1 part of Alertmanager's file cannot be kept/s);
 }
 
 test('webhooks, Slack and PagerDuty get what Alertmanager sends them', async () => {
@@ -180,7 +237,7 @@ test('webhooks, Slack and PagerDuty get what Alertmanager sends them', async () 
     `--web.external-url=http://${manager}`,
     '--cluster.listen-address=',
   ];
-  children.push(spawn(process.env['VEDETTE_ALERTMANAGER'] ?? 'prometheus-alertmanager', flags, { stdio: 'ignore' }));
+  children.push(spawn(peerProgram('alertmanager'), flags, { stdio: 'ignore' }));
   const place = ['--grpc', grpc, '--http', http, '--data', join(directory, 'b1')];
   children.push(startVedette('broker', '--id', 'b1', ...place, '--peers', `b1=${grpc}`, '--shards', '1').child);
   for (const url of [`${http}/readyz`, `${manager}/-/ready`])
@@ -214,56 +271,35 @@ test('webhooks, Slack and PagerDuty get what Alertmanager sends them', async () 
   const ours = fileWith('ours.yml', configuration(`http://${hooks}/ours`));
   await alerts('apply', ours, feed, '--dashboard-url', dashboard);
   await alerts('apply', rulesOf(Object.keys(ALERTS)));
-  await bothHaveSent(
-    (sent) => sent.includes('<Lone>') && sent.includes('<SlowElsewhere>') && sent.includes('<Colder>'),
+  await bothHaveSent((sent) =>
+    ['Lone', 'SlowElsewhere', 'Colder', 'Shop', 'Pay'].every((alert) => sent.includes(`<${alert}>`)),
   );
-  assert.not.match(JSON.stringify(last), /<Slow>|<Note>/);
+  assert.not.match(JSON.stringify(last), /<Slow>|<Note>|<Held>/);
   assert.match([...named].join(), /Holds back 1 alert: .*Slow/);
 
-  await alerts('apply', rulesOf(['Down', 'Slow', 'Cold', 'Note', 'Lone']));
+  const staying = ['Cold', 'Note', 'Lone', 'Shop', 'Held', 'Pay'];
+  await alerts('apply', rulesOf(['Down', 'Slow', ...staying]));
   await bothHaveSent((sent) => sent.includes('"resolve"') && sent.includes('COLDER Resolved'));
 
   // vedette gives a target some seconds to end with its source, so only the group that has nothing else is the same.
-  await alerts('apply', rulesOf(['Slow', 'Cold', 'Note', 'Lone']));
+  await alerts('apply', rulesOf(['Slow', ...staying]));
   const key = 'db {}/{team="db"}:{alertname="Slow", severity="warning", site="a", team="db"}';
   await until('both have sent the target', () => Boolean(last['ours']?.[key] && last['theirs']?.[key]), 60_000);
   assert.equal(last['ours']?.[key], last['theirs']?.[key]);
 
-  const exported = await alerts('export');
-  assert.not.match(exported, /\/ours\/|: key/);
-  const again = await alerts('apply', fileWith('export.yml', exported));
-  assert.not.match(again, /is stored\n|reach nobody/);
-  const smaller = fileWith('ours.yml', {
-    route: { receiver: 'db' },
-    receivers: [{ name: 'db', webhook_configs: [{ url: dashboard }] }],
-  });
-  const deleted = [...(await alerts('apply', smaller)).matchAll(/^(\S+) is deleted$/gm)].map((found) => found[1]);
-  assert.equal(deleted.sort(), [
-    'alertmanager-1',
-    'alertmanager-2',
-    'all-others',
-    'all-others-webhook',
-    'db-pagerduty',
-    'db-slack',
-  ]);
-  const deaf = fileWith('ours.yml', { route: { receiver: 'null' }, receivers: [{ name: 'null' }] });
-  await fetch(`http://${http}/api/v1/alerts/receivers/feed`, { method: 'DELETE' });
-  assert.match(await alerts('apply', deaf), /host-offline, reach nobody.*cpu-high, reach nobody/s);
+  await replacesTheFile(alerts, http, dashboard);
 });
 
 test('amtool fills in templates as the unit tests expect', () => {
-  const amtool = (...words: string[]) =>
-    spawnSync(process.env['VEDETTE_AMTOOL'] ?? 'amtool', words, { encoding: 'utf8' });
-  const version = Number(/version 0\.(\d+)/.exec(amtool('--version').output.join())?.[1]);
+  const amtool = (...words: string[]) => spawnSync(peerProgram('amtool'), words, { encoding: 'utf8' });
   const flags = [
     `--template.glob=${fileWith('none.txt', '')}`,
     `--template.data=${fileWith('data.json', JSON.stringify({ commonLabels: CASE_LABELS }))}`,
     '--template.type=html',
   ];
-  const cases = MESSAGE_CASES.filter(([, , since = 0]) => !(version < since));
   assert.equal(
-    cases.map(([source]) => amtool('template', 'render', ...flags, `--template.text=${source}`).stdout),
-    cases.map(([, text]) => text),
+    MESSAGE_CASES.map(([source]) => amtool('template', 'render', ...flags, `--template.text=${source}`).stdout),
+    MESSAGE_CASES.map(([, text]) => text),
   );
 });
 

@@ -32,6 +32,8 @@ export interface Alerts {
     readonly id: string | null;
     readonly withLogLines: boolean;
   }): Pick<Json<'AlertList'>, 'past'> & { readonly alerts: readonly AlertJson[] };
+  /** The labels of an active alert, as PromQL shows them. */
+  promqlLabels(id: string): Readonly<Record<string, string>> | undefined;
   /** Says for each receiver what was sent, or why not. @throws VedetteError NOT_FOUND */
   explain(id: string): Omit<Json<'AlertFate'>, keyof Completeness>;
   /** The announced changes for which alerts wait. @param host null for all hosts. */

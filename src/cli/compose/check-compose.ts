@@ -58,12 +58,12 @@ function alertmanagerFlags(stack: SharingStack, { config, rules = [] }: Partial<
   const file = readAlertmanager(path, view, zone);
   const { problems, ignored, alertmanager } = file;
   // A receiver that is lost here may still reach somebody through Alertmanager.
-  if (config && alertmanager?.losses === 0)
+  if (config && alertmanager?.losses.length === 0)
     for (const warning of unroutedInFile(file, config.externalLabels)) remark('note', service, warning);
   const isPrivate = problems.length === 0 && (statSync(realPath(view, path)).mode & 0o004) === 0;
   const [reason] = [
     ...(existsSync(realPath(view, path)) ? problems : [`no mount has ${path}`]),
-    ...(alertmanager?.losses === 0 ? [] : ignored),
+    ...(alertmanager?.losses ?? ignored),
     ...(isPrivate && userOf(service) !== userOf(prometheus) ? [`${path} is only for its user`] : []),
     ...networksOf(service)
       .filter((name) => !networksOf(prometheus).includes(name))

@@ -9,6 +9,7 @@
 import type { LogIndex, Millis } from '../base/ids.ts';
 import { instanceName } from '../base/instances.ts';
 import { limits } from '../base/limits.ts';
+import { isVerbatim, VERBATIM } from '../data/model/names.ts';
 import { promqlLabel } from '../data/prometheus/names.ts';
 import type { vedette } from '../data/proto/proto.ts';
 import { namedFromProto } from './alert-proto.ts';
@@ -58,10 +59,19 @@ export const hostOrSubject = ({ host, subject }: Pick<Alert, 'host' | 'subject'>
 /** Only the alerts of Prometheus's rules have the label `alertname` (describe.ts). */
 export const isFromPrometheus = ({ labels }: Pick<Alert, 'labels'>): boolean => 'alertname' in labels;
 
+/**
+ * The `seriesLabels` of an alert whose labels have names such as `team.name`, which PromQL shows as they are. The agent's own names get
+ * underscores there. An alert that has fired before release 0.7.0 lacks this mark. Stored data depends on it.
+ */
+export const EXACT_NAMES: Alert['labels'] = { [VERBATIM]: 'true' };
+export const hasExactNames = ({ seriesLabels = {} }: Pick<Alert, 'seriesLabels'>): boolean => isVerbatim(seriesLabels);
+
 /** The labels by which Prometheus and Alertmanager know an alert. An alert about the cluster has no `instance`. */
-export function alertLabels({ rule, subject, labels }: Pick<Alert, 'rule' | 'subject' | 'labels'>): Alert['labels'] {
-  if (isFromPrometheus({ labels })) return labels;
-  const own = Object.entries(labels).map(([name, value]) => [promqlLabel(name), value] as const);
+export function alertLabels(alert: Pick<Alert, 'rule' | 'subject' | 'labels' | 'seriesLabels'>): Alert['labels'] {
+  const { rule, subject, labels } = alert;
+  if (isFromPrometheus(alert)) return labels;
+  const isExact = hasExactNames(alert);
+  const own = Object.entries(labels).map(([name, value]) => [isExact ? name : promqlLabel(name), value] as const);
   const implied = own.length > 0 || subject === 'cluster' ? {} : { instance: instanceName(subject) };
   return { ...Object.fromEntries(own), ...implied, alertname: rule };
 }

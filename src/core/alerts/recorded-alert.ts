@@ -66,7 +66,7 @@ export interface Alert {
   readonly to: string[];
   /** The labels of the host. They are recorded, because a new leader may not know them at first. */
   readonly hostLabels: Labels;
-  /** The labels of its failing series that `labels` lacks, with all their values (core/data/model/labels.ts). */
+  /** The labels of its failing series that `labels` lacks, with all their values (core/data/model/labels.ts). Names that begin with `__` are marks. */
   readonly seriesLabels?: Labels;
   /** A built-in alert waits after the end of one that stood in for it (stand-ins.ts). */
   readonly waitsUntilMs?: Millis;

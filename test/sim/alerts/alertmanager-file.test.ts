@@ -12,6 +12,8 @@ const test = suite('alertmanager.yml in a broker');
 
 interface Hook {
   readonly status: string;
+  readonly notification_reason: string;
+  readonly groupLabels: Readonly<Record<string, string>>;
   readonly alerts: readonly { readonly status: string; readonly labels: Readonly<Record<string, string>> }[];
 }
 
@@ -32,16 +34,23 @@ async function brokerWith(file: object, ...builtIn: string[]) {
   const broker = await managedBroker();
   await broker.keepOnly(...builtIn);
   await broker.apply(file);
+  const hooks: Hook[] = [];
   return {
     ...broker,
+    /** The messages that `told` has returned. */
+    hooks,
     fire: (name: string, labels: object = {}) => broker.load(name, { expr: 'vector(1)', labels }),
     end: (name: string) => broker.ask(broker.alerts().deleteRule(name)),
-    told: async (seconds: number) => (await broker.messages(seconds * 1_000)).map(summaryOf).sort(),
+    async told(seconds: number) {
+      const messages = await broker.messages(seconds * 1_000);
+      hooks.push(...messages.map(({ body }) => JSON.parse(body) as Hook));
+      return messages.map(summaryOf).sort();
+    },
   };
 }
 
 test('a group waits, is sent whole at its interval, is repeated, and keeps its rhythm after a crash', async () => {
-  const { fire, end, told, crash, start } = await brokerWith({
+  const { fire, end, told, crash, start, hooks } = await brokerWith({
     route: { receiver: 'ops', ...TIMES },
     receivers: [hook('ops')],
   });
@@ -60,6 +69,50 @@ test('a group waits, is sent whole at its interval, is repeated, and keeps its r
   assert.equal(await told(20), ['ops: +B']);
   await end('B');
   assert.equal(await told(300), ['ops: -B']);
+  assert.equal(
+    hooks.map((one) => one.notification_reason),
+    [
+      'first notification',
+      'new alerts added',
+      'some alerts resolved',
+      'repeat interval elapsed',
+      'all alerts resolved',
+    ],
+  );
+});
+
+test('UTF-8 names of rules and series are routed, grouped, inhibited and sent as they are', async () => {
+  const routes = [
+    { matchers: ['team_name=~"shop|pay"'], receiver: 'old', group_by: ['team_name'] },
+    { matchers: ['"team.name"="shop"'], receiver: 'shop', group_by: ['team.name', 'alertname'] },
+  ];
+  const { fire, put, add, told, hooks, crash, start, alerts } = await brokerWith({
+    route: { receiver: 'ops', group_wait: '20s', routes },
+    inhibit_rules: [{ source_matchers: ['级别=高'], target_matchers: ['级别=低'], equal: ['team.name'] }],
+    receivers: ['ops', 'old', 'shop'].map((name) => hook(name)),
+  });
+  add('db-1', 'db', { 'queue{team.name=shop}': 5 }, { everyMs: 5_000 });
+  await fire('Down', { 'team.name': 'shop', 级别: '高' });
+  await fire('Slow', { 'team.name': 'shop', 级别: '低' });
+  await fire('Other', { 'team.name': 'pay', 级别: '低' });
+  await put('by-query', { promql: 'queue > 1', for: 0 });
+  await put('by-metric', { metric: 'queue', threshold: 1, each: 'series', for: 0 });
+  assert.equal(await told(45), ['old: +Other', 'shop: +Down', 'shop: +by-metric', 'shop: +by-query']);
+  for (const {
+    alerts: [alert],
+    groupLabels,
+  } of hooks) {
+    const { alertname, 'team.name': team, team_name: other } = alert?.labels ?? {};
+    assert.equal([team, other], [alertname === 'Other' ? 'pay' : 'shop', undefined]);
+    assert.equal(groupLabels, alertname === 'Other' ? { team_name: 'pay' } : { alertname, 'team.name': 'shop' });
+  }
+  crash();
+  await start();
+  assert.equal(await told(15), []);
+  const listed = alerts()
+    .list()
+    .alerts.map(({ id }) => alerts().promqlLabels(id)?.['team.name']);
+  assert.equal(listed.sort(), ['pay', 'shop', 'shop', 'shop', 'shop']);
 });
 
 test('short alerts, alerts that come back, and ends without send_resolved give no message', async () => {

@@ -4,6 +4,7 @@ import * as assert from 'uvu/assert';
 import { NotSent } from '../../../src/actors/alerts/send/send-message.ts';
 import { createSender } from '../../../src/actors/alerts/send/sender.ts';
 import { proxyFor } from '../../../src/actors/transports/notifications/proxy.ts';
+import { EXACT_NAMES } from '../../../src/core/alerts/alert-log.ts';
 import { failureOf } from '../../../src/core/alerts/messages/answers.ts';
 import { warningsAboutReceiver } from '../../../src/core/alerts/receivers/receiver-fields.ts';
 import { parseReceiver } from '../../../src/core/alerts/receivers/parse-receiver.ts';
@@ -272,6 +273,21 @@ test('Discord is asked to answer only when it has saved the message', () => {
   assert.is(urlFor({ url }), `${url}?wait=true`);
   assert.is(urlFor({ url: `${url}?thread_id=5&wait=false` }), `${url}?thread_id=5&wait=true`);
   assert.is(urlFor({ url, alertmanager: { receiver: 'ops', type: 'discord' } }), `${url}?wait=true`);
+});
+
+test('an Alertmanager that refuses UTF-8 names gets them with underscores', async () => {
+  const bodies: string[] = [];
+  const send = createSender(async (_, { body }) => {
+    bodies.push(body);
+    const reason = 'it answered 400: "invalid label set: invalid name \\"team.name\\""';
+    if (body.includes('team.name')) throw new NotSent({ fault: 'message', reason, afterMs: null });
+  }, createVirtualClock());
+  const alert = notifiedAlert('db-1', {
+    labels: { alertname: 'Full', 'team.name': 'shop' },
+    seriesLabels: EXACT_NAMES,
+  });
+  assert.equal(await send(parseReceiver({ url: 'http://a/api/v2/alerts' }), [alert]), { type: 'sent' });
+  assert.match(bodies.join('\n'), /"team\.name":"shop".*\n.*"team_name":"shop"/);
 });
 
 test.run();

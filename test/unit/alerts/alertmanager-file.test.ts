@@ -7,6 +7,7 @@ import { planReceivers } from '../../../src/actors/features/provisioning/receive
 import { emptyRuleFile } from '../../../src/actors/features/provisioning/rule-file.ts';
 import { parseRuleFile } from '../../../src/cli/manage/alerts/rule-file.ts';
 import { readRuleFiles } from '../../../src/cli/manage/alerts/rule-files.ts';
+import { EXACT_NAMES } from '../../../src/core/alerts/alert-log.ts';
 import { parseRouteTree, routeTreeKind } from '../../../src/core/alerts/alertmanager/route-tree.ts';
 import { createRouted } from '../../../src/core/alerts/alertmanager/routed.ts';
 import { contains, parseTimeInterval } from '../../../src/core/alerts/alertmanager/time-intervals.ts';
@@ -57,8 +58,44 @@ receivers:
     /:3: no file on this host matches none/,
   ];
   for (const [at, pattern] of expected.entries()) assert.match(ignored[at] ?? '', pattern);
-  assert.equal([ignored.length, alertmanager?.losses], [expected.length, expected.length - 1]);
+  assert.equal([ignored.length, alertmanager?.losses.length], [expected.length, expected.length - 1]);
   assert.not.match(ignored.join(), 'hunter2');
+});
+
+const lossesOf = (field: string, config: object) =>
+  read(
+    JSON.stringify({ route: { receiver: 'ops' }, receivers: [{ name: 'ops', labels: { a: 'b' }, [field]: [config] }] }),
+  ).alertmanager?.losses;
+
+test('what costs a message or makes it wrong is a loss, and other differences are not', () => {
+  const url = 'http://a/';
+  const mail = { smarthost: 'a:25', from: 'a@b', to: 'c@d' };
+  const lost: readonly [string, object, RegExp][] = [
+    ...['opsgenie', 'jira', 'incidentio', 'rocketchat'].map((name): [string, object, RegExp] => [
+      `${name}_configs`,
+      {},
+      /do not get there/,
+    ]),
+    ['webhook_configs', { url, payload: { a: 'b' } }, /payload is not supported/],
+    ['webhook_configs', { url, http_config: { http_headers: { A: { values: ['b'] } } } }, /http_headers is not/],
+    ['webhook_configs', { url: 'http://a/…' }, /left out: url has … in place of a secret/],
+    ['slack_configs', { api_url: url, update_message: true }, /each change of a group is a new message/],
+    ['slack_configs', { api_url: url, text: '{{ range .Alerts }}{{ .StartsAt.ISOWeek }}{{ end }}' }, /field ISOWeek/],
+    ['slack_configs', { api_url: url, text: '{{ range .Alerts.Resolved }}{{ .Label.a }}{{ end }}' }, /field Label/],
+    ['pagerduty_configs', { routing_key: 'k', http_config: { bearer_token: 't' } }, /bearer token cannot be sent/],
+    ['email_configs', { ...mail, to: '{{ template "owner" . }}' }, /no template "owner"/],
+    ['email_configs', { ...mail, threading: { enabled: true } }, /threading is not supported/],
+    ['email_configs', { ...mail, html: 'a'.repeat(200_000) }, /left out: it has \d+ characters/],
+  ];
+  for (const [field, config, pattern] of lost) assert.match(lossesOf(field, config)?.join() ?? '', pattern);
+  const kept: readonly [string, object][] = [
+    ['webhook_configs', { url, timeout: '5s' }],
+    ['slack_configs', { api_url: url, app_url: url, update_message: false, timeout: '0s' }],
+    ['slack_configs', { api_url: url, text: '{{ (index .Alerts 3).Status }} {{ .NotificationReason }}' }],
+    ['mattermost_configs', { webhook_url: url, text: '{{ template "mattermost.default.title" . }}' }],
+    ['email_configs', { ...mail, headers: { To: 'c@d' }, threading: { enabled: false } }],
+  ];
+  for (const [field, config] of kept) assert.equal(lossesOf(field, config), []);
 });
 
 test('a mistake that could misroute alerts is an error with its line', () => {
@@ -252,7 +289,13 @@ test('without templates, each service gets the usual title and the text of vedet
       /\[FIRING:1\] {2}\(Full x\+y@example.com\).*The disk/,
     );
   const { url, body } = messageOf('pagerduty_configs', { service_key: 'k' });
-  assert.match(`${url} ${body}`, /create_event.json {"service_key":"k".*"event_type":"trigger".*summary: a < b/);
+  assert.match(`${url} ${body}`, /create_event.json {"service_key":"k".*"event_type":"trigger".*"summary":"a < b"/);
+});
+
+test("Mattermost has its own default templates, and not Slack's", () => {
+  const templates = '{{ define "slack.default.title" }}A{{ end }}{{ define "mattermost.default.text" }}B{{ end }}';
+  const { body } = messageOf('mattermost_configs', { webhook_url: 'http://a/' }, templates);
+  assert.match(body, /"title":"\[FIRING:1\].*"text":"B"/);
 });
 
 const BUILT_IN: NotifiedAlert = {
@@ -285,9 +328,43 @@ test("the words of a plugin call nobody, but those of a user's rule do", () => {
   assert.is(slackText(text, '', [{ ...ALERT, annotations: { summary: '<!here>' } }]), '<!here>');
 });
 
-test("PagerDuty's details may be nested", () => {
-  const config = { routing_key: 'k', details: { a: { b: ['{{ .Status }}'] } } };
-  assert.match(messageOf('pagerduty_configs', config).body, '"a":{"b":["firing"]}');
+test("PagerDuty's details have lists and numbers, and are left out if they are too long", () => {
+  const detailsOf = (details: object, alerts = [ALERT]) =>
+    JSON.parse(messageOf('pagerduty_configs', { routing_key: 'k', details }, '', alerts).body).payload.custom_details;
+  const texts = ['Disk: full', '[FIRING] a', '007', '12345678901234567890', '- a: b'];
+  const { firing, ...others } = detailsOf({
+    nested: { list: ['{{ .Status }}', '{{ len .Alerts }}', 'true', '', '[a, 2]', '- a\n- 1.5'] },
+    json: '{{ .CommonAnnotations | toJson }}',
+    texts,
+  });
+  assert.equal([firing.length, firing[0].labels], [1, ALERT.labels]);
+  assert.equal(others, {
+    resolved: [],
+    num_firing: 1,
+    num_resolved: 0,
+    nested: { list: ['firing', 1, true, null, ['a', 2], ['a', 1.5]] },
+    json: ALERT.annotations,
+    texts,
+  });
+  const long = { ...ALERT, annotations: { summary: 'a'.repeat(600_000) } };
+  assert.equal(Object.keys(detailsOf({}, [long])), ['num_firing', 'num_resolved', 'error']);
+});
+
+test('templates find a label by its UTF-8 name, and by the one with underscores', () => {
+  const alert = { ...ALERT, labels: { alertname: 'Full', 'team.name': 'shop', 团队: '店' }, seriesLabels: EXACT_NAMES };
+  const source = '{{ with .CommonLabels }}{{ index . "team.name" }} {{ .team_name }} {{ .团队 }} {{ .Names }}{{ end }}';
+  assert.is(slackText(source, '', [alert]), 'shop shop 店 [alertname team.name 团队]');
+});
+
+test('an alert that fired before the upgrade keeps its names, but is routed by the exact ones', () => {
+  const routes = [{ matchers: ['"team.name"="shop"'], receiver: 'shop' }];
+  const routed = createRouted(parseRouteTree({ route: { receiver: 'ops', routes } }), () => ({}));
+  const old = { ...ALERT, labels: { alertname: 'Full', 'team.name': 'shop' }, hostLabels: {} };
+  assert.is(routed.routesOf(old)[0]?.receiver, 'shop');
+  assert.equal(routed.labelsOf(old), { alertname: 'Full', team_name: 'shop' });
+  assert.equal(routed.labelsOf({ ...old, seriesLabels: EXACT_NAMES }), old.labels);
+  const outside = parseReceiver({ url: 'http://a/api/v2/alerts' });
+  assert.match(payloadOf(outside, [old], 0).body, '"labels":{"alertname":"Full","team_name":"shop"}');
 });
 
 test('templates, time intervals and the file itself have limits', () => {

@@ -37,6 +37,15 @@ test('matchers select by the labels of the alert and of its host', () => {
     assert.not(selects(text), text);
 });
 
+test('matchers tell UTF-8 names apart, and have the escapes of Go beside them', () => {
+  const alert = { ...ALERT, labels: { 'team.name': 'shop', 'cost center': 'a\tü', 团队: '店' } };
+  const fits = (matchers: string) => selectionOf(parseSilence({ matchers, for: '1h' }, 0))(alert);
+  const escaped = [String.raw`"cost center"="a\t\u00fc"`, String.raw`"cost\x20center"=~"a\t\u00fc"`];
+  for (const text of ['team.name=shop', 'team_name=shop', '{团队=店, "环境"=""}', ...escaped])
+    assert.ok(fits(text), text);
+  for (const text of ['环境=店', '"team name"=shop', 'team-name=shop']) assert.not(fits(text), text);
+});
+
 test('a wrong matcher is refused with what would be right', () => {
   const cases: readonly [unknown, string][] = [
     ...['team', '', '{}', '=shop', 'team~shop', 'team="shop', 'team=shop,pay', 'team=a"b', 'a="b" c="d"'].map(

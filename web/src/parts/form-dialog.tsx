@@ -128,7 +128,7 @@ export function labelsIn(text: string): Record<string, string> {
   const pairs = text.split(/,(?=[^,=]+=)/).filter((pair) => pair.trim() !== '');
   const labels = new Map<string, string>();
   for (const pair of pairs) {
-    const [, name, value = ''] = /^\s*([^=\s]+)\s*=(.*)$/.exec(pair) ?? [];
+    const [, name, value = ''] = /^\s*([^=\s](?:[^=]*[^=\s])?)\s*=(.*)$/.exec(pair) ?? [];
     if (name === undefined) throw new Error(`Labels has “${pair.trim()}”. Write name=value, such as role=db.`);
     if (labels.has(name)) throw new Error(`Labels has ${name} twice, but a label has one value.`);
     labels.set(name, value.trim());

@@ -3,6 +3,7 @@ import {
   activeAlert,
   type AgreedAlert,
   alertId,
+  alertLabels,
   alertToProto,
   hostOrSubject,
   PAST_KEPT,
@@ -98,7 +99,7 @@ function firedAlert(dispatch: Dispatch, id: string): AgreedAlert {
 
 export function createActiveAlerts(
   ports: AlertContext,
-): Pick<Alerts, 'list' | 'explain' | 'acknowledge' | 'unacknowledge' | 'end'> {
+): Pick<Alerts, 'list' | 'promqlLabels' | 'explain' | 'acknowledge' | 'unacknowledge' | 'end'> {
   /** @param isNeeded false if the change would do nothing to this alert. */
   async function record(
     change: vedette.v1.IAlertAcknowledged & { id: string },
@@ -127,6 +128,10 @@ export function createActiveAlerts(
   }
 
   return {
+    promqlLabels(id) {
+      const alert = activeAlert(ports.state.alerts, id);
+      return alert && alertLabels(alert);
+    },
     list({ id, withLogLines } = { id: null, withLogLines: false }) {
       const dispatch = ports.dispatch();
       const describe = describer(dispatch);

@@ -1,6 +1,12 @@
 // One alert at the broker that evaluates the rules: its statechart, and the facts that are recorded with its state.
-import { type AgreedAlert, type Alert, type Hold, isFromPrometheus } from '../../../core/alerts/alert-log.ts';
-import { type Description, describe } from '../../../core/alerts/judge/describe.ts';
+import {
+  type AgreedAlert,
+  type Alert,
+  EXACT_NAMES,
+  type Hold,
+  isFromPrometheus,
+} from '../../../core/alerts/alert-log.ts';
+import { type Description, describe, needsExactNames } from '../../../core/alerts/judge/describe.ts';
 import { createFailingSeries, type FailingSeries } from '../../../core/alerts/judge/failing-series.ts';
 import type { Finding, SeriesValue } from '../../../core/alerts/judge/findings.ts';
 import { levelOf } from '../../../core/alerts/judge/level.ts';
@@ -280,9 +286,11 @@ export function updateAlert(alert: WatchedAlert, rule: Rule, finding: Finding, r
     (seriesLabels === undefined || sameLabels(seriesLabels, alert.facts.seriesLabels ?? {}));
   // Alertmanager recognises an alert by its labels, so they stay the same once it has fired.
   const kept = hasFired(alert) ? { labels: alert.facts.labels } : {};
+  const isExact = !hasFired(alert) && described !== null && needsExactNames(rule, finding, described.labels);
+  const marked = isExact ? { seriesLabels: EXACT_NAMES } : null;
   const { text } = alert.facts;
   const texts = keepsText && described && { text, textNow: described.text === text ? '' : described.text };
   const endNote = reading.accepted?.has(finding.subject) ? 'what is left is accepted as normal' : '';
   const noted = endNote === (alert.facts.endNote ?? '') ? null : { endNote };
-  alert.facts = { ...alert.facts, ...description, ...kept, ...texts, ...noted, value: finding.value };
+  alert.facts = { ...alert.facts, ...description, ...marked, ...kept, ...texts, ...noted, value: finding.value };
 }

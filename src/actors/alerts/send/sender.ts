@@ -6,6 +6,7 @@
 //   2. When the caller tries again, the requests and the recipients that succeeded are not repeated. Only this process remembers them.
 //   3. No request is made while the service has asked to wait.
 //   4. Log lines never cost an alert its message, and never get into a reason, which viewers can read.
+import { hasExactNames } from '../../../core/alerts/alert-log.ts';
 import { takesTemplates } from '../../../core/alerts/alertmanager/integration.ts';
 import type { Failure } from '../../../core/alerts/messages/answers.ts';
 import { payloadOf } from '../../../core/alerts/messages/payloads.ts';
@@ -107,6 +108,12 @@ async function request(send: SendMessage, clock: Clock, receiver: Receiver, part
   const hasTemplates = receiver.alertmanager !== undefined && takesTemplates(receiver.alertmanager);
   if (hasTemplates && !part.isPlain && error?.failure.fault === 'message')
     return request(send, clock, receiver, { ...part, isPlain: true });
+  // Alertmanager before 0.27, or in its classic mode, refuses UTF-8 names. Without their mark, alerts get underscores.
+  const refusesNames = kindOf(receiver).managesAlerts && error?.failure.reason.includes('invalid name');
+  if (refusesNames && part.alerts.some(hasExactNames)) {
+    const unmarked = part.alerts.map(({ seriesLabels: _, ...alert }) => alert);
+    return request(send, clock, receiver, { ...part, alerts: unmarked });
+  }
   if (error === null || !part.alerts.some(({ logLines }) => logLines)) return error;
   const { failure, deferred } = error;
   if (failure.afterMs === null && deferred === null)

@@ -20,8 +20,8 @@ export type Section = keyof typeof KINDS;
 /** The contents of one or more files. */
 export interface RuleFile extends Readonly<Record<Section, Map<string, RuleJson>>> {
   readonly imported: ImportedRule[];
-  /** Present if one of the files is an alertmanager.yml. `losses` counts its parts that are not kept. */
-  alertmanager?: { readonly integrations: readonly ReadIntegration[]; readonly losses: number };
+  /** Present if one of the files is an alertmanager.yml. `losses` are the lines of `ignored` that cost a message, or make one wrong. */
+  alertmanager?: { readonly integrations: readonly ReadIntegration[]; readonly losses: readonly string[] };
   /** The time zone of that Alertmanager; by default that of this process. */
   readonly localZone?: string | undefined;
   /** Changes each document before it is read. */

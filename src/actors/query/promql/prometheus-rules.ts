@@ -1,5 +1,5 @@
 // Alert rules, recording rules and alerts in the shapes of Prometheus's HTTP API. Grafana lists them under Alerting.
-import { type AgreedAlert, type AlertState, alertLabels, isFromPrometheus } from '../../../core/alerts/alert-log.ts';
+import { type AgreedAlert, type AlertState, isFromPrometheus } from '../../../core/alerts/alert-log.ts';
 import { groupKey, type PrometheusFields } from '../../../core/alerts/rules/prometheus-fields.ts';
 import { parseStoredRule, recoveryMs, type Rule, type RuleJson } from '../../../core/alerts/rules/rule.ts';
 import { ruleQuery } from '../../../core/alerts/rules/rule-query.ts';
@@ -16,7 +16,7 @@ import type { RuleRun, RuleRuns } from './rule-runs.ts';
 
 interface ActiveAlert
   extends Pick<AgreedAlert, 'rule' | 'labels' | 'annotations' | 'text' | 'state' | 'beganMs' | 'value'> {
-  readonly hostId: string;
+  readonly id: string;
   readonly why: string;
 }
 
@@ -24,6 +24,7 @@ export interface RuleSources {
   readonly alerts: {
     completeness(): Promise<{ readonly incompleteReason?: string }>;
     list(): { readonly alerts: readonly ActiveAlert[] };
+    promqlLabels(id: string): ActiveAlert['labels'] | undefined;
     rules(): readonly { readonly name: string; readonly rule: RuleJson }[];
     readonly runs: RuleRuns;
   };
@@ -55,8 +56,7 @@ interface Listed {
   readonly shape: ReturnType<typeof healthOf> & { readonly name: string; readonly type: string };
 }
 
-function alertingRule(rule: Rule, alerts: readonly ActiveAlert[], runs: RuleRuns, isIdle: boolean) {
-  const active = alerts.map(alertShape);
+function alertingRule(rule: Rule, active: readonly AlertShape[], runs: RuleRuns, isIdle: boolean) {
   return {
     state: ['firing', 'pending'].find((wanted) => active.some(({ state }) => state === wanted)) ?? 'inactive',
     name: rule.prometheus?.name ?? rule.name,
@@ -84,7 +84,7 @@ function listedRules({ alerts, recordingRules }: RuleSources): Listed[] {
     prometheus: rule.prometheus,
     otherwise: { file: 'alert rules', group: 'alerts' },
     everyMs: rule.prometheus === null ? limits.alerts.everyMs : rule.prometheus.intervalMs || usualMs,
-    shape: alertingRule(rule, active.get(rule.name) ?? [], alerts.runs, idle.has(rule.name)),
+    shape: alertingRule(rule, alertShapes(alerts, active.get(rule.name) ?? []), alerts.runs, idle.has(rule.name)),
   }));
   const recording = recordingRules.all().map(({ name, promql, labels, everyMs, prometheus }) => ({
     ...{ prometheus, everyMs, otherwise: { file: 'recording rules', group: `every ${durationText(everyMs)}` } },
@@ -140,7 +140,7 @@ export function createPrometheusRules(sources: () => RuleSources): PrometheusRul
         }));
       return { groups: found.filter(({ rules }) => rules.length > 0) };
     },
-    alerts: () => ({ alerts: sources().alerts.list().alerts.map(alertShape) }),
+    alerts: () => ({ alerts: alertShapes(sources().alerts) }),
   };
 }
 
@@ -155,15 +155,17 @@ function healthOf(run: RuleRun | undefined) {
   };
 }
 
-function alertShape({ rule, hostId, labels, annotations, text, why, state, beganMs, value }: ActiveAlert) {
-  return {
-    labels: alertLabels({ rule, subject: hostId, labels }),
+function alertShapes(source: RuleSources['alerts'], alerts = source.list().alerts) {
+  return alerts.map(({ id, labels, annotations, text, why, state, beganMs, value }) => ({
+    labels: source.promqlLabels(id) ?? labels,
     annotations: isFromPrometheus({ labels }) ? annotations : annotationsOf(text, why),
     state: STATES[state],
     activeAt: new Date(beganMs).toISOString(),
     value: Number.isFinite(value) ? value.toExponential().replace(/([+-])(\d)$/, '$10$2') : numberText(value),
-  };
+  }));
 }
+
+type AlertShape = ReturnType<typeof alertShapes>[number];
 
 const annotationsOf = (summary: string, description: string): Readonly<Record<string, string>> =>
   filterValues({ summary, description }, (text) => text !== '');

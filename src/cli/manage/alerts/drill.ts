@@ -37,7 +37,7 @@ export async function drill(values: Values, [host = '', extra]: readonly string[
   const usual =
     values.optional('zone') === undefined && /^\d{4}-\d\d-\d\d./.test(written) ? timeOf(written) : Number.NaN;
   // A comma that no further name follows is part of a value.
-  const pairs = values.each('label').flatMap((text) => text.split(/,(?=\s*[\w.-]+=)/));
+  const pairs = values.each('label').flatMap((text) => text.split(/,(?=[\p{L}\p{M}\p{N}\s_./-]+=)/u));
   const body = {
     host,
     rule: values.optional('rule') ?? '',

@@ -116,10 +116,13 @@ function addAlertmanager(
     list.set(`${place.join()} ${text}`, [place, text]);
   const ports = { lose: into(losses), note: into(notes), localZone: knownZone(file.localZone) };
   const read = fromAlertmanager(content, path, mounts, ports);
-  for (const [place, text] of [...losses.values(), ...notes.values()]) note(place, '', text);
+  const first = file.ignored.length;
+  for (const [place, text] of losses.values()) note(place, '', text);
+  const lost = file.ignored.slice(first);
+  for (const [place, text] of notes.values()) note(place, '', text);
   file.routes.set(TREE_NAME, read.tree);
   for (const [at, inhibition] of read.inhibitions.entries()) file.inhibitions.set(inhibitionName(at), inhibition);
-  file.alertmanager = { integrations: read.integrations, losses: losses.size };
+  file.alertmanager = { integrations: read.integrations, losses: lost };
 }
 
 function addDocument(file: RuleFile, content: unknown, base: Path, source: string, reporter: Reporter): void {

@@ -58,7 +58,8 @@ function filesOf(values: Values, words: readonly string[], action: string): Rule
   if (words.length === 0) throw invalidArgument('words', `vedette alerts ${action} takes files or folders with rules`);
   const file = readRuleFiles(words, parseDuration(values.text('evaluation-interval'), 'evaluation-interval'));
   for (const problem of file.problems) hint(hideSecrets(problem));
-  for (const warning of file.ignored) hint(`${warning} (warning)`);
+  const losses = new Set(file.alertmanager?.losses);
+  for (const text of file.ignored) hint(losses.has(text) ? text : `${text} (warning)`);
   return file;
 }
 
@@ -66,21 +67,29 @@ function countsText(file: RuleFile): string {
   const count = (kind: Kind) => file[kind].size + file.imported.filter((rule) => rule.kind === kind).length;
   const recording = count('recording') === 0 ? '' : `, ${countText(count('recording'), 'recording rule')}`;
   const inhibitions = file.inhibitions.size === 0 ? '' : `, ${countText(file.inhibitions.size, 'inhibition')}`;
-  const { integrations = [], losses = 0 } = file.alertmanager ?? {};
+  const { integrations = [] } = file.alertmanager ?? {};
   const receivers = countText(
     file.receivers.size + integrations.filter(({ body }) => body !== null).length,
     'receiver',
   );
   const routes = file.routes.size === 0 ? '' : ", Alertmanager's routes";
-  const lost = losses === 0 ? '' : `. ${countText(losses, 'part')} of Alertmanager's file cannot be kept`;
-  return `${countText(count('rules'), 'alert rule')}${recording}, ${receivers}${inhibitions}${routes}${lost}`;
+  return `${countText(count('rules'), 'alert rule')}${recording}, ${receivers}${inhibitions}${routes}`;
+}
+
+/** '' if nothing is lost. */
+function lossText({ alertmanager }: RuleFile): string {
+  const count = alertmanager?.losses.length ?? 0;
+  if (count === 0) return '';
+  return `${countText(count, 'part')} of Alertmanager's file cannot be kept, so messages would be missing or wrong. Change the file, or keep Alertmanager.`;
 }
 
 export async function check(values: Values, words: readonly string[]): Promise<number> {
   const file = filesOf(values, words, 'check');
   // The other actions print the warnings of the brokers, which know more.
   for (const warning of file.warnings) hint(`${warning} (warning)`);
-  if (file.problems.length > 0) return 1;
+  const lost = lossText(file);
+  if (lost !== '') hint(lost);
+  if (file.problems.length > 0 || lost !== '') return 1;
   print(`Valid: ${countsText(file)}.\n`);
   return 0;
 }
@@ -102,7 +111,7 @@ export async function apply(values: Values, words: readonly string[]): Promise<n
   // All is stored by now, so a drill that fails is no failure of the command.
   if (file.routes.size > 0) remarks.push(...(await unroutedInCluster(ask).catch(() => ['the routes were not tried'])));
   hintWarnings(remarks);
-  if (file.imported.length > 1 || file.alertmanager) hint(`Applied: ${countsText(file)}.`);
+  if (file.imported.length > 1 || file.alertmanager) hint(`Applied: ${countsText(file)}. ${lossText(file)}`.trimEnd());
   return 0;
 }
 

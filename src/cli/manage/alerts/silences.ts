@@ -51,7 +51,7 @@ function checkWords(values: Values, words: readonly string[]): void {
   const hasEnd = (values.optional('for') ?? values.optional('until')) !== undefined;
   if (values.optional('for') !== undefined && values.optional('until') !== undefined)
     throw invalidArgument('until', 'give either --for or --until');
-  const matcher = words.find((word) => /^[\w.]+(?:=|!=|!~)/.test(word));
+  const matcher = words.find((word) => /^(?:"[^"]+"|[\p{L}\p{N}_.]+)(?:=|!=|!~)/u.test(word));
   if (matcher !== undefined)
     hint(`warning: ${JSON.stringify(matcher)} is taken for a host or a rule; for a label, write --matcher before it`);
   const span = words.find((word) => LIKE_DURATION.test(word));

@@ -31,17 +31,18 @@ const SOURCES: readonly (readonly [source: string, names: string])[] = [
   [alertList('\n'), '__text_alert_list'],
   [alertList('\n\n'), '__text_alert_list_markdown'],
   [calling('__text_alert_list'), 'pagerduty.default.instances'],
-  [calling('__alertmanager'), 'slack.default.username pagerduty.default.client'],
-  [calling('__alertmanagerURL'), 'slack.default.titlelink pagerduty.default.clientURL'],
+  [calling('__alertmanager'), 'slack.default.username mattermost.default.username pagerduty.default.client'],
+  [calling('__alertmanagerURL'), 'slack.default.titlelink mattermost.default.titlelink pagerduty.default.clientURL'],
   [
     calling('__subject'),
-    'slack.default.title discord.default.title msteams.default.title msteams.default.summary msteamsv2.default.title email.default.subject pagerduty.default.description',
+    'slack.default.title mattermost.default.title discord.default.title msteams.default.title msteams.default.summary msteamsv2.default.title email.default.subject pagerduty.default.description',
   ],
   [calling('slack.default.title'), 'slack.default.fallback'],
-  ['{{ if .Alerts.Firing }}danger{{ else }}good{{ end }}', 'slack.default.color'],
+  [calling('mattermost.default.title'), 'mattermost.default.fallback'],
+  ['{{ if .Alerts.Firing }}danger{{ else }}good{{ end }}', 'slack.default.color mattermost.default.color'],
   [
     '{{ safeHtml .VedetteText }}',
-    'slack.default.text discord.default.message msteams.default.text msteamsv2.default.text telegram.default.message',
+    'slack.default.text mattermost.default.text discord.default.message msteams.default.text msteamsv2.default.text telegram.default.message',
   ],
   [
     '',

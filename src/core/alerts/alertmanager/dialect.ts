@@ -1,5 +1,7 @@
 // The functions and methods of Alertmanager's templates (https://prometheus.io/docs/alerting/latest/notifications/).
 import { decoded } from '../../base/net/http-url.ts';
+import type { Labels } from '../../data/model/labels.ts';
+import { labelOf } from '../../data/model/names.ts';
 import type { Dialect } from '../../features/templates/dialect.ts';
 import { limited, textOf } from '../../features/templates/format.ts';
 import {
@@ -28,6 +30,7 @@ import {
   TIME_METHODS,
   timeOf,
 } from './go-time.ts';
+import { withUnderscores } from './labels.ts';
 
 type Texts = ReadonlyMap<string, Value>;
 type Methods<Of> = Readonly<Record<string, (of: Of, argument: Value | undefined) => Value>>;
@@ -59,7 +62,23 @@ const pairsText = (pairs: readonly Value[]): string =>
 const printedAs = <Of extends object>(value: Of, get: () => string): Of =>
   Object.defineProperty(value, 'text', { get });
 const asLabels = (texts: Texts): Texts => printedAs(texts, () => pairsText(pairsOf(texts)));
-export const labelMapOf = (labels: Readonly<Record<string, string>>): Texts => asLabels(mapOf(labels));
+
+/** Lists its labels by their exact names, but also finds them by those with underscores. */
+class LabelMap extends Map<string, Value> {
+  readonly #all: Labels;
+
+  constructor(labels: Labels) {
+    super(mapOf(labels));
+    this.#all = withUnderscores(labels);
+  }
+
+  override get(name: string): Value | undefined {
+    return labelOf(this.#all, name);
+  }
+}
+
+export const labelMapOf = (labels: Labels): Texts => asLabels(new LabelMap(labels));
+export const annotationMapOf = (annotations: Labels): Texts => asLabels(mapOf(annotations));
 
 const LIST_METHODS: Methods<readonly Value[]> = {
   Firing: withStatus('firing'),
@@ -85,6 +104,9 @@ function callOn<Of>(methods: Methods<Of>, of: Of, name: string, argument: Value 
   return Object.hasOwn(methods, name) ? methods[name]?.(of, argument) : undefined;
 }
 
+const jsonName = (field: string): string =>
+  field === 'NotificationReason' ? 'notification_reason' : field.charAt(0).toLowerCase() + field.slice(1);
+
 function toJson(value: Value, spend: (units: number) => void): string {
   spend(ITEM_UNITS);
   if (isTime(value)) return `"${formatTime(RFC_3339, value.atMs, value.zone)}"`;
@@ -92,7 +114,7 @@ function toJson(value: Value, spend: (units: number) => void): string {
   if (typeof value === 'bigint') return String(value);
   if (typeof value !== 'object' || value === null) return JSON.stringify(value);
   if (isList(value)) return limited(`[${value.map((item) => toJson(item, spend)).join()}]`);
-  const keyOf = (name: string): string => (isStruct(value) ? name.charAt(0).toLowerCase() + name.slice(1) : name);
+  const keyOf = (name: string): string => (isStruct(value) ? jsonName(name) : name);
   const entries = [...(isStruct(value) ? value.fields : value)];
   return limited(`{${entries.map(([name, item]) => `${JSON.stringify(keyOf(name))}:${toJson(item, spend)}`).join()}}`);
 }

@@ -7,12 +7,12 @@ import { heldDetail } from '../messages/held.ts';
 import { alike, TAG } from '../messages/markup.ts';
 import type { NotifiedAlert } from '../messages/notification.ts';
 import type { Labels } from '../send/selection.ts';
-import { labelMapOf } from './dialect.ts';
+import { annotationMapOf, labelMapOf } from './dialect.ts';
 import { formatTime, RFC_3339, timeOf, ZERO_TIME } from './go-time.ts';
 import { mapTexts } from './hidden-settings.ts';
 import type { Integration } from './integration.ts';
 import { cleaned, commonOf, compareLabels, fingerprintOf, managerLabels } from './labels.ts';
-import { groupAt, type GroupName, routesTo } from './routed.ts';
+import { groupAt, type GroupName, type GroupReason, routesTo } from './routed.ts';
 import type { Receiver } from '../receivers/receiver.ts';
 
 type Status = 'firing' | 'resolved';
@@ -31,6 +31,7 @@ export interface GroupData {
   readonly receiver: string;
   readonly status: Status;
   readonly alerts: readonly GroupAlert[];
+  readonly notification_reason: GroupReason;
   readonly groupLabels: Labels;
   readonly commonLabels: Labels;
   readonly commonAnnotations: Labels;
@@ -100,11 +101,13 @@ export function groupData(
 ): GroupData {
   const group = groupOf(receiver, integration, notified[0]);
   const alerts = listedAlerts(receiver, notified, Number(integration['max_alerts']) || notified.length, escape);
+  const isFiring = alerts.some(({ status }) => status === 'firing');
   return {
     // Alertmanager escapes the name for a regular expression.
     receiver: integration.receiver.replace(/[\\.+*?()|[\]{}^$]/g, '\\$&'),
-    status: alerts.some(({ status }) => status === 'firing') ? 'firing' : 'resolved',
+    status: isFiring ? 'firing' : 'resolved',
     alerts,
+    notification_reason: group.reason ?? (isFiring ? 'first notification' : 'all alerts resolved'),
     groupLabels: shownLabels(group.labels, notified[0], escape),
     commonLabels: commonOf(alerts.map(({ labels }) => labels)),
     commonAnnotations: commonOf(alerts.map(({ annotations }) => annotations)),
@@ -114,13 +117,14 @@ export function groupData(
   };
 }
 
+export const alertJson = (alert: GroupAlert): object => ({
+  ...alert,
+  startsAt: formatTime(RFC_3339, alert.startsAt),
+  endsAt: formatTime(RFC_3339, alert.endsAt),
+});
+
 export function webhookJson({ groupKey, truncatedAlerts, ...data }: GroupData): object {
-  const alerts = data.alerts.map((alert) => ({
-    ...alert,
-    startsAt: formatTime(RFC_3339, alert.startsAt),
-    endsAt: formatTime(RFC_3339, alert.endsAt),
-  }));
-  return { ...data, alerts, version: '4', groupKey, truncatedAlerts };
+  return { ...data, alerts: data.alerts.map(alertJson), version: '4', groupKey, truncatedAlerts };
 }
 
 const struct = (fields: Readonly<Record<string, Value>>): Struct => ({ fields: new Map(Object.entries(fields)) });
@@ -134,16 +138,17 @@ export const templateData = (data: GroupData, ownText: string): Struct =>
       struct({
         Status: alert.status,
         Labels: labelMapOf(alert.labels),
-        Annotations: labelMapOf(alert.annotations),
+        Annotations: annotationMapOf(alert.annotations),
         StartsAt: timeOf(alert.startsAt),
         EndsAt: timeOf(alert.endsAt),
         GeneratorURL: alert.generatorURL,
         Fingerprint: alert.fingerprint,
       }),
     ),
+    NotificationReason: data.notification_reason,
     GroupLabels: labelMapOf(data.groupLabels),
     CommonLabels: labelMapOf(data.commonLabels),
-    CommonAnnotations: labelMapOf(data.commonAnnotations),
+    CommonAnnotations: annotationMapOf(data.commonAnnotations),
     ExternalURL: data.externalURL,
     VedetteText: ownText,
   });

@@ -18,7 +18,7 @@ import { type AgreedAlert, alertId, alertKey, awaitingEnd, isFromPrometheus } fr
 import type { Addressee, Batch, Item } from '../send/batch.ts';
 import type { Dispatch, Due } from '../send/dispatch.ts';
 import { isMuted, type TreeRoute } from './route-tree.ts';
-import { groupAt, type GroupName, routesTo } from './routed.ts';
+import { groupAt, type GroupName, type GroupReason, routesTo } from './routed.ts';
 
 /** Its occasion is `fired` if it is news, `reminder` if the receiver knows it, or `ended`. */
 type Member = Required<Item>;
@@ -94,6 +94,17 @@ function timesOf({ route, members }: Group, now: Millis): Record<'lastMs' | 'beg
   return { lastMs, beganAt, repeatAt, dueAt };
 }
 
+/** @param news the members that the receiver does not know as they are. */
+function reasonOf({ members }: Group, shown: readonly Member[], news: readonly Member[]): GroupReason {
+  const hasEnded = ({ occasion }: Member): boolean => occasion === 'ended';
+  const hasArrived = ({ alert, lane }: Member): boolean =>
+    alert.deliveries.some(({ receiver, refusedVersion }) => receiver === lane && refusedVersion === 0);
+  if (shown.every(hasEnded)) return 'all alerts resolved';
+  if (!members.some(hasArrived)) return 'first notification';
+  if (!news.every(hasEnded)) return 'new alerts added';
+  return news.length > 0 ? 'some alerts resolved' : 'repeat interval elapsed';
+}
+
 function batchOf({ name, receiver, dispatch }: Addressee, group: Group, now: Millis): Batch | null {
   const { key, labels, route, members } = group;
   const { lastMs, beganAt, repeatAt, dueAt } = timesOf(group, now);
@@ -123,10 +134,12 @@ function batchOf({ name, receiver, dispatch }: Addressee, group: Group, now: Mil
     return occasion === 'ended' && (lastMs > 0 || alert.sinceMs > beganAt + route.groupWaitMs + LATE_MS);
   }
   const fired = changed.filter(({ occasion }) => occasion === 'fired');
-  if (now < repeatAt && owed.length === 0 && ![...fired, ...usual].some(isNews)) return quietly(changed);
+  const news = [...owed, ...[...fired, ...usual].filter(isNews)];
+  if (now < repeatAt && news.length === 0) return quietly(changed);
   const shown = [...new Map([...usual, ...owed].map((member) => [member.alert, member])).values()];
   const retry = receiver.alertmanager?.type !== 'email' && { retryMs: route.groupIntervalMs };
-  return { key, isReady: true, group: { key, labels }, shown, settled: members, atMs: now, ...retry };
+  const reason = reasonOf(group, shown, news);
+  return { key, isReady: true, group: { key, labels, reason }, shown, settled: members, atMs: now, ...retry };
 }
 
 /** @param due what `dispatch.dueFor` has returned for `endedSince`. */

@@ -1,33 +1,56 @@
 // How Alertmanager names and orders alerts and groups. Webhooks keep these names, so they must stay the same as there.
+import { remembered } from '../../base/cached.ts';
 import { filterValues } from '../../base/collections.ts';
 import { labelOf } from '../../data/model/names.ts';
 import { promqlLabel } from '../../data/prometheus/names.ts';
-import { alertLabels, isFromPrometheus } from '../alert-log.ts';
+import { alertLabels, hasExactNames, isFromPrometheus } from '../alert-log.ts';
+import type { LabelMatcher } from '../send/matchers.ts';
 import type { Labels, Selectable } from '../send/selection.ts';
 
-type Labelled = Pick<Selectable, 'rule' | 'subject' | 'labels'> & {
+type Labelled = Pick<Selectable, 'rule' | 'subject' | 'labels' | 'seriesLabels'> & {
   readonly severityLabel?: string | undefined;
   readonly externalLabels?: Labels;
 };
 
-/** The labels that an Alertmanager gets. Before version 0.27, it refuses names with dots. */
+/** The labels that PromQL shows, and the severity. */
+export const ownLabels = (alert: Labelled): Labels => ({
+  ...(alert.severityLabel !== undefined && !isFromPrometheus(alert) && { severity: alert.severityLabel }),
+  ...alertLabels(alert),
+});
+
+/**
+ * The labels that are sent. Alertmanager and PagerDuty know an alert by them. So one that has fired before release 0.7.0 keeps the
+ * underscores with which it was sent.
+ */
 export function managerLabels(alert: Labelled): Labels {
-  const { severityLabel } = alert;
-  const labels = Object.entries(alertLabels(alert)).map(([name, text]) => [promqlLabel(name), text] as const);
-  return {
-    ...alert.externalLabels,
-    ...(severityLabel !== undefined && !isFromPrometheus(alert) && { severity: severityLabel }),
-    ...Object.fromEntries(labels),
-  };
+  const isExact = hasExactNames(alert);
+  const own = Object.entries(ownLabels(alert)).map(([name, text]) => [isExact ? name : promqlLabel(name), text]);
+  return { ...alert.externalLabels, ...Object.fromEntries(own) };
 }
+
+const specialNames = remembered((labels: Labels) => Object.keys(labels).filter((name) => name !== promqlLabel(name)));
+
+/**
+ * Lets `team_name` find the label `team.name`, unlike in Alertmanager. Files that were written for release 0.6.0 depend on it.
+ * @param isAskedFor true if the file knows the label by its exact name, and so means another one by the name with underscores.
+ */
+export function withUnderscores(labels: Labels, isAskedFor?: (name: string, value: string) => boolean): Labels {
+  const names = specialNames(labels).filter((name) => !isAskedFor?.(name, labels[name] ?? ''));
+  if (names.length === 0) return labels;
+  return { ...Object.fromEntries(names.map((name) => [promqlLabel(name), labels[name] ?? ''])), ...labels };
+}
+
+export const askedForBy =
+  (matchers: readonly LabelMatcher[]) =>
+  (name: string, value: string): boolean =>
+    matchers.some(({ label, matches }) => label === name && matches(value));
+
+/** An object cannot keep this order, because it puts names such as `2` and `10` first. */
+const sortedPairs = (labels: Labels) => Object.entries(labels).sort(([a], [b]) => (a < b ? -1 : 1));
 
 /** Sorts them by name. A label without a value does not exist. */
 export const cleaned = (labels: Labels): Labels =>
-  Object.fromEntries(
-    Object.entries(labels)
-      .filter(([, value]) => value !== '')
-      .sort(([a], [b]) => (a < b ? -1 : 1)),
-  );
+  Object.fromEntries(sortedPairs(labels).filter(([, value]) => value !== ''));
 
 const SEPARATOR_BYTE = 255;
 const utf8 = new TextEncoder();
@@ -36,7 +59,7 @@ const utf8 = new TextEncoder();
 export function fingerprintOf(labels: Labels): string {
   let high = 0xcbf29ce4;
   let low = 0x84222325;
-  for (const text of Object.entries(labels).flat())
+  for (const text of sortedPairs(labels).flat())
     for (const byte of [...utf8.encode(text), SEPARATOR_BYTE]) {
       const mixed = (low ^ byte) >>> 0;
       // The prime is 2^40 + 435.
@@ -57,7 +80,7 @@ const GO_ESCAPES: Readonly<Record<string, string>> = {
 };
 
 /** Go's `%q`. */
-function goQuoted(text: string): string {
+export function goQuoted(text: string): string {
   const escaped = text.replace(/["\\]|[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/gu, (one) => {
     const code = one.codePointAt(0) ?? 0;
     const hex = (letter: string, width: number): string => `\\${letter}${code.toString(16).padStart(width, '0')}`;
@@ -69,7 +92,7 @@ function goQuoted(text: string): string {
 
 /** `{alertname="Down", job="node"}` @param labels cleaned ones. */
 export const labelsText = (labels: Labels): string =>
-  `{${Object.entries(labels)
+  `{${sortedPairs(labels)
     .map(([name, value]) => `${name}=${goQuoted(value)}`)
     .join(', ')}}`;
 

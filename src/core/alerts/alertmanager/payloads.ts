@@ -1,5 +1,5 @@
 // The messages of the integrations of alertmanager.yml, in the form in which Alertmanager sends them.
-import { filterValues, mapValues } from '../../base/collections.ts';
+import { filterValues } from '../../base/collections.ts';
 import { toUrl } from '../../base/net/url.ts';
 import { type Json, objectsIn } from '../../base/text/loose-json.ts';
 import { textIn } from '../../data/prometheus/yaml-fields.ts';
@@ -11,11 +11,12 @@ import { slackMarkup } from '../receivers/slack.ts';
 import { card, cardMessage } from '../receivers/teams.ts';
 import { calling } from './default-templates.ts';
 import { createFiller, type Filler, type Filling } from './filler.ts';
-import { groupData, templateData, webhookJson } from './group-data.ts';
+import { alertJson, type GroupData, groupData, templateData, webhookJson } from './group-data.ts';
 import type { Integration, IntegrationType } from './integration.ts';
+import { typedDetails } from './typed-details.ts';
 import { unsaidIn } from './unsaid.ts';
 import type { Receiver } from '../receivers/receiver.ts';
-import type { Payload } from '../receivers/kind.ts';
+import { bytesOf, type Payload } from '../receivers/kind.ts';
 
 interface Message {
   readonly receiver: Receiver;
@@ -25,7 +26,7 @@ interface Message {
   /** Fills in a setting that has a default template of its name. */
   readonly usual: (field: string) => string;
   readonly isFiring: boolean;
-  readonly groupKey: string;
+  readonly data: GroupData;
   /** The message that vedette would write for this service. */
   readonly ownText: string;
   /** The lines about the alerts that are held back; '' for none. */
@@ -37,6 +38,8 @@ const DISCORD_LENGTHS = { title: 256, description: 4_096, content: 2_000 };
 const DISCORD_COLORS = { firing: 0x992d22, resolved: 0x2ecc71 };
 const TELEGRAM_LENGTH_MAX = 4_096;
 const HELD_LENGTH_MAX = 800;
+/** PagerDuty refuses an event of more than 512,000 bytes. */
+const PAGERDUTY_DETAILS_BYTES_MAX = 480_000;
 
 const withoutEmpty = (fields: Json): Json => filterValues(fields, (value) => value !== '' && value !== undefined);
 
@@ -158,15 +161,23 @@ function telegram(message: Message): Json {
   });
 }
 
-const DETAILS = {
-  firing: '{{ template "pagerduty.default.instances" .Alerts.Firing }}',
-  resolved: '{{ template "pagerduty.default.instances" .Alerts.Resolved }}',
-  num_firing: '{{ len .Alerts.Firing }}',
-  num_resolved: '{{ len .Alerts.Resolved }}',
-};
+function pagerdutyDetails({ data, fill, held }: Message): Json {
+  const withStatus = (wanted: string) => data.alerts.filter(({ status }) => status === wanted).map(alertJson);
+  const firing = withStatus('firing');
+  const resolved = withStatus('resolved');
+  const counts = { num_firing: firing.length, num_resolved: resolved.length };
+  const all = typedDetails({ firing, resolved, ...counts, ...(fill.nested('details') as Json | undefined) }) as Json;
+  const fits = bytesOf(JSON.stringify(all)) <= PAGERDUTY_DETAILS_BYTES_MAX;
+  return {
+    ...(fits ? all : { ...counts, error: 'The details are left out, because they are too long for PagerDuty.' }),
+    ...withoutEmpty({ holds_back: held, template_error: fill.failure() }),
+  };
+}
 
 /** Its kind's `sign` replaces the key of the group with its hash. */
-function pagerduty({ receiver, settings, fill, isFiring, groupKey, held }: Message): Json {
+function pagerduty(message: Message): Json {
+  const { receiver, settings, fill, isFiring } = message;
+  const { groupKey } = message.data;
   const action = isFiring ? 'trigger' : 'resolve';
   const summary = clip(fill.text('description', calling('pagerduty.default.description')), TITLE_LENGTH_MAX);
   const client = fill.text('client', calling('pagerduty.default.client'));
@@ -180,11 +191,7 @@ function pagerduty({ receiver, settings, fill, isFiring, groupKey, held }: Messa
   });
   const links = objectsIn(fill.nested('links')).filter(({ href }) => href);
   const images = objectsIn(fill.nested('images')).filter(({ src }) => src);
-  const details = {
-    ...mapValues(DETAILS, (source) => fill.of('details', source)),
-    ...(fill.nested('details') as Json | undefined),
-    ...withoutEmpty({ holds_back: held, template_error: fill.failure() }),
-  };
+  const details = pagerdutyDetails(message);
   const key = routingKeyOf(receiver);
   if (settings['events_api_v1'])
     return { service_key: key, incident_key: groupKey, event_type: action, description: summary, ...sender, details };
@@ -245,7 +252,7 @@ export function integrationPayload({ receiver, settings, alerts, ownText, isPlai
   const held = heldLines(alerts, HELD_LENGTH_MAX).join('\n');
   const isFiring = data.status === 'firing';
   const usual = (field: string): string => fill.text(field, calling(`${type}.default.${field.replace('_', '')}`));
-  const message = { receiver, settings, alerts, fill, usual, isFiring, groupKey: data.groupKey, ownText, held };
+  const message = { receiver, settings, alerts, fill, usual, isFiring, data, ownText, held };
   if (type === 'email') return email(message);
   const [address = ''] = type === 'telegram' ? receiver.url.split('?') : [receiver.url];
   return { url: address, subject: '', body: JSON.stringify(BODIES[type](message)) };

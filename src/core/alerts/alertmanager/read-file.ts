@@ -7,9 +7,10 @@ import { isObject } from '../../base/is-object.ts';
 import { limits } from '../../base/limits.ts';
 import type { Json } from '../../base/text/loose-json.ts';
 import { fieldsIn, itemsIn, mapIn, textIn, textsIn, within } from '../../data/prometheus/yaml-fields.ts';
-import { calledBy, parseTemplate, type Template } from '../../features/templates/parse.ts';
+import { parseTemplate } from '../../features/templates/parse.ts';
 import { orError } from '../../base/fields.ts';
 import { inhibitionKind } from '../inhibitions/inhibition.ts';
+import { checkTemplates, NO_PAGES, OWN_PAGES } from './check-templates.ts';
 import { ZONE_TEMPLATE } from './default-templates.ts';
 import { ALERTMANAGER } from './dialect.ts';
 import { conditionsIn } from './fields.ts';
@@ -20,7 +21,7 @@ import {
   type ReadIntegration,
   type ReadPorts,
 } from './read-receivers.ts';
-import { INTERVAL_FIELDS, parseRouteTree, type RouteTree, type TreeRoute } from './route-tree.ts';
+import { INTERVAL_FIELDS, parseRouteTree, type TreeRoute } from './route-tree.ts';
 
 export interface FilePorts extends ReadPorts {
   /** Returns the paths that a pattern with wildcards matches. */
@@ -76,7 +77,9 @@ function readReceivers(content: Json, ports: FilePorts): { names: Set<string>; i
         return itemsIn(json, field, (item, place) =>
           readIntegration({ receiver, field, path: [...path, place] }, item, global, ports),
         );
-      if (field === 'name' || list === null || (Array.isArray(list) && list.length === 0)) return [];
+      // Labels only filter the receivers in Alertmanager's API.
+      if (field === 'name' || field === 'labels' || list === null || (Array.isArray(list) && list.length === 0))
+        return [];
       const isService = OTHER_SERVICES.includes(field.replace(/_configs$/, ''));
       const hint = isService ? ', so its alerts do not get there' : didYouMean(field, INTEGRATION_FIELDS, '');
       ports.lose(path, `${receiver}: ${field} is not supported${hint}`);
@@ -90,7 +93,9 @@ function readInhibitions(content: Json): Json[] {
   const sides = ['source', 'target'].flatMap((side) =>
     ['match', 'match_re', 'matchers'].map((field) => `${side}_${field}`),
   );
-  return itemsIn(content, 'inhibit_rules', (written) => {
+  const { max } = limits.alerts.inhibitions;
+  return itemsIn(content, 'inhibit_rules', (written, at) => {
+    if (at === max) throw invalidArgument('body', `inhibit_rules has more than the ${max} rules that are allowed`);
     const json = fieldsIn(written, ['name', 'equal', ...sides], 'rule of inhibit_rules');
     function side(prefix: string): readonly string[] {
       const { texts } = conditionsIn(json, prefix);
@@ -121,30 +126,6 @@ function readTemplates(content: Json, { findFiles, readFile, lose, note }: FileP
     }
   }
   return sources;
-}
-
-/** @throws VedetteError if the template cannot be filled in. */
-function checkTemplate(source: string, known: ReadonlyMap<string, Template>): void {
-  const defined = new Map(known);
-  const called = new Set(calledBy(parseTemplate(source, ALERTMANAGER, defined)));
-  for (const name of called) {
-    const template = defined.get(name);
-    if (template === undefined) throw invalidArgument('template', `there is no template ${JSON.stringify(name)}`);
-    for (const inner of calledBy(template)) called.add(inner);
-  }
-}
-
-const OWN_PAGES = /ExternalURL\s*-?\}\}\/#\//;
-const NO_PAGES = "a link to a page of Alertmanager leads to vedette's first page";
-
-function checkTemplates(value: unknown, path: Path, tree: RouteTree, lose: ReadPorts['lose']): void {
-  if (typeof value === 'object' && value !== null)
-    for (const [key, item] of Object.entries(value)) checkTemplates(item, [...path, key], tree, lose);
-  if (typeof value !== 'string') return;
-  const failure = orError(() => checkTemplate(value, tree.templates));
-  if (failure)
-    lose(path, `${path.at(-1)} gets its default, because its template cannot be filled in: ${failure.message}`);
-  else if (OWN_PAGES.test(value)) lose(path, NO_PAGES);
 }
 
 const USES_ZONE = /\bLocal\b|[{(]-?\s*now\b/;
@@ -179,7 +160,10 @@ function checkNames({ receiver, routes }: TreeRoute, names: ReadonlySet<string>)
 /** @throws VedetteError INVALID_ARGUMENT whose field is a path with dots. */
 export function readAlertmanagerFile(written: Json, ports: FilePorts): AlertmanagerFile {
   const content = fieldsIn(written, [...FILE_FIELDS, ...PROCESS_FIELDS], 'configuration of Alertmanager');
-  for (const field of PROCESS_FIELDS) if (field in content) ports.lose([field], `${field} is not supported`);
+  const isSet = (field: string): boolean => Object.keys(mapIn(content, field)).length > 0;
+  if (isSet('tracing')) ports.note(['tracing'], 'tracing is not used');
+  if (isSet('event_recorder'))
+    ports.lose(['event_recorder'], 'event_recorder is not supported, so its outputs get no events');
   const { names, integrations } = readReceivers(content, ports);
   const templates = readTemplates(content, ports);
   if (templates.some((source) => OWN_PAGES.test(source))) ports.lose(['templates'], NO_PAGES);
@@ -193,9 +177,6 @@ export function readAlertmanagerFile(written: Json, ports: FilePorts): Alertmana
     ...(templates.length > 0 && { templates }),
   });
   within('route', () => checkNames(tree.root, names));
-  for (const { body, path } of integrations) {
-    const { receiver: _, ...settings } = (body?.['alertmanager'] ?? {}) as Json;
-    checkTemplates(settings, path, tree, ports.lose);
-  }
+  checkTemplates(integrations, tree.templates, ports.lose);
   return { tree: tree.written, integrations, inhibitions: readInhibitions(content) };
 }

@@ -3,14 +3,19 @@
 // Invariants
 //   1. Every field of an integration is used, or named in a remark. No remark quotes an address or a secret.
 //   2. An integration that cannot work costs only itself.
+//   3. A broker accepts each receiver that comes out.
 import { didYouMean } from '../../base/text/did-you-mean.ts';
 import { invalidArgument, VedetteError } from '../../base/errors.ts';
 import { isHttp } from '../../base/net/http-url.ts';
 import { isObject } from '../../base/is-object.ts';
+import { limits } from '../../base/limits.ts';
 import { isUrl, toUrl } from '../../base/net/url.ts';
 import type { Json } from '../../base/text/loose-json.ts';
+import { durationText } from '../../base/text/units.ts';
+import { labelOf } from '../../data/model/names.ts';
 import { flagIn, mapIn, textIn, within } from '../../data/prometheus/yaml-fields.ts';
-import { parseReceiver } from '../receivers/parse-receiver.ts';
+import { receiverKind } from '../kinds.ts';
+import { calling } from './default-templates.ts';
 import { type IntegrationType, settingsIn, TYPES } from './integration.ts';
 
 export type Path = readonly (string | number)[];
@@ -18,7 +23,7 @@ export type Path = readonly (string | number)[];
 export interface ReadPorts {
   /** @throws VedetteError that names the file and the cause. */
   readFile(path: string): string;
-  /** Names a part of the file that is not kept. */
+  /** Names a part of the file that is not kept, so that a message would be missing or wrong. `alerts check` then fails. */
   lose(path: Path, text: string): void;
   /** Names a difference that costs no message. */
   note(path: Path, text: string): void;
@@ -70,6 +75,12 @@ function loseUnasked({ json, path, asked }: Place, known: readonly string[], { l
       lose([...path, field], `${field} is not supported${didYouMean(field, [...known, ...asked], '')}`);
 }
 
+/** For a switch that vedette has only in the position off. */
+function loseIfOn(place: Place, field: string, text: string, { lose }: ReadPorts): void {
+  place.asked.add(field);
+  if (flagIn(place.json, field, false)) lose([...place.path, field], text);
+}
+
 /** The map of the integration replaces that of `global` as a whole. */
 function innerPlace({ own, global }: Config, field: string, globalField: string): Place {
   own.asked.add(field);
@@ -84,9 +95,8 @@ function below(outer: Place, field: string): Place {
 
 function caOf(tls: Place, config: Config): string {
   const ca = secretIn(tls, 'ca', config);
-  if (flagIn(tls.json, 'insecure_skip_verify', false))
-    config.lose([...tls.path, 'insecure_skip_verify'], 'the certificate is always checked: name it in ca_file');
-  loseUnasked(tls, ['insecure_skip_verify'], config);
+  loseIfOn(tls, 'insecure_skip_verify', 'the certificate is always checked: name it in ca_file', config);
+  loseUnasked(tls, [], config);
   return ca;
 }
 
@@ -107,6 +117,7 @@ function overHttp(config: Config, address: string, key = ''): Json {
   const token = secretIn(http, 'bearer_token', config) || (isBearer ? credentials : '');
   if (!isBearer)
     config.lose([...authorization.path, 'type'], 'only the type Bearer is supported: nothing is sent in its place');
+  if (key !== '' && token !== '') config.lose(http.path, 'a bearer token cannot be sent beside the key of the service');
   const fields = {
     url: user === '' && password === '' ? address : url.href,
     secret: key || token,
@@ -125,11 +136,30 @@ const withAddress = (field: string, globalField?: string) => (config: Config) =>
   overHttp(config, addressOf(config.secret(field, globalField), field));
 
 function slack(config: Config): Json {
-  const hasUrl = has(config.own, 'api_url') || has(config.own, 'api_url_file');
-  const token = hasUrl ? '' : config.secret('app_token', 'slack_app_token');
-  if (token === '') return withAddress('api_url', 'slack_api_url')(config);
+  const { own } = config;
+  const hasAccess =
+    has(own, 'api_url') || has(own, 'api_url_file') || 'authorization' in mapIn(own.json, 'http_config');
+  const token = config.secret('app_token', hasAccess ? undefined : 'slack_app_token');
   const url = config.secret('app_url', 'slack_app_url') || 'https://slack.com/api/chat.postMessage';
+  loseIfOn(own, 'update_message', 'update_message is not supported: each change of a group is a new message', config);
+  if (token === '') return withAddress('api_url', 'slack_api_url')(config);
   return overHttp(config, addressOf(url, 'app_url'), token);
+}
+
+const MATTERMOST_TEMPLATES = ['username', 'color', 'text', 'title', 'title_link', 'fallback'];
+
+/** Mattermost takes the messages of Slack, but has its own default templates. */
+function mattermost(config: Config): Json {
+  const { json } = config.own;
+  const presets = [
+    ...MATTERMOST_TEMPLATES.map((field) => [field, calling(`mattermost.default.${field.replace('_', '')}`)] as const),
+    ...['pretext', 'footer', 'icon_emoji', 'icon_url'].map((field) => [field, ''] as const),
+  ];
+  const settings = {
+    send_resolved: flagIn(json, 'send_resolved', true),
+    ...Object.fromEntries(presets.filter(([field]) => (json[field] ?? null) === null)),
+  };
+  return { ...withAddress('webhook_url', 'mattermost_webhook_url')(config), settings };
 }
 
 function telegram(config: Config): Json {
@@ -144,13 +174,13 @@ function telegram(config: Config): Json {
 
 function pagerduty(config: Config): Json {
   const serviceKey = config.secret('service_key');
-  const key = needed(config.secret('routing_key') || serviceKey, 'routing_key');
+  const routingKey = config.secret('routing_key');
+  const key = needed(serviceKey || routingKey, 'routing_key');
   if (key.includes('{{')) throw invalidArgument('routing_key', 'the key cannot be a template');
-  const usual = key === serviceKey ? 'generic/2010-04-15/create_event.json' : 'v2/enqueue';
-  const given = config.secret('url', 'pagerduty_url');
-  // Alertmanager prints its default when it shows its configuration.
-  const isDefault = given === '' || given === 'https://events.pagerduty.com/v2/enqueue';
-  const url = isDefault ? `https://events.pagerduty.com/${usual}` : addressOf(given, 'url');
+  const given = addressOf(config.secret('url', 'pagerduty_url') || 'https://events.pagerduty.com/v2/enqueue', 'url');
+  // A service key needs the first version of the API.
+  const needsOther = key === serviceKey && given.endsWith('/v2/enqueue');
+  const url = needsOther ? 'https://events.pagerduty.com/generic/2010-04-15/create_event.json' : given;
   return { ...overHttp(config, url, key), settings: key === serviceKey ? { events_api_v1: true } : {} };
 }
 
@@ -175,9 +205,12 @@ function email(config: Config): Json {
     lose(lineOf('require_tls'), 'a password is sent only with TLS, so the mail server must offer STARTTLS');
   const headers = Object.entries(mapIn(own.json, 'headers'));
   const isAddress = ([name]: readonly [string, unknown]): boolean => ADDRESS_HEADERS.includes(name.toLowerCase());
-  for (const [name] of headers.filter(isAddress))
-    lose([...own.path, 'headers', name], `the header ${name} is left out: "from" and "to" name the addresses`);
   const query = { from: needed(setting('from'), 'from'), to: needed(ask(own, 'to'), 'to'), hello: setting('hello') };
+  for (const [name, text] of headers.filter(isAddress))
+    if (text !== labelOf(query, name.toLowerCase()))
+      lose([...own.path, 'headers', name], `the header ${name} is left out: "from" and "to" name the addresses`);
+  const threading = below(own, 'threading');
+  loseIfOn(threading, 'enabled', 'threading is not supported: the mails of a group do not refer to each other', config);
   const search = Object.entries(query).flatMap(([name, text]) =>
     text === '' ? [] : `${name}=${encodeURIComponent(text)}`,
   );
@@ -196,13 +229,7 @@ function email(config: Config): Json {
 const READERS: Readonly<Record<string, { readonly type: IntegrationType; read(config: Config): Json }>> = {
   webhook_configs: { type: 'webhook', read: withAddress('url') },
   slack_configs: { type: 'slack', read: slack },
-  mattermost_configs: {
-    type: 'slack',
-    read: (config) => ({
-      ...withAddress('webhook_url', 'mattermost_webhook_url')(config),
-      settings: { send_resolved: flagIn(config.own.json, 'send_resolved', true) },
-    }),
-  },
+  mattermost_configs: { type: 'slack', read: mattermost },
   discord_configs: { type: 'discord', read: withAddress('webhook_url') },
   msteams_configs: { type: 'msteams', read: withAddress('webhook_url') },
   msteamsv2_configs: { type: 'msteamsv2', read: withAddress('webhook_url') },
@@ -222,6 +249,15 @@ export interface ReadIntegration {
   readonly body: Json | null;
 }
 
+/** @throws VedetteError */
+function checkAsBroker(body: Json): void {
+  receiverKind.parse('integration', receiverKind.secrets?.restore(body, undefined, false), { now: 0 });
+  const { lengthMax } = limits.control.documents;
+  const { length } = JSON.stringify(body);
+  if (length > lengthMax)
+    throw invalidArgument('body', `it has ${length} characters; at most ${lengthMax} are allowed`);
+}
+
 function bodyOf(receiver: string, field: string, config: Config): Json {
   const { type, read } = READERS[field] as (typeof READERS)[string];
   const { kind, settings: shapes } = TYPES[type];
@@ -230,7 +266,12 @@ function bodyOf(receiver: string, field: string, config: Config): Json {
   const all = { send_resolved: sendsResolved, ...settingsIn(config.own.json, shapes), ...(settings as Json) };
   // An empty field removes what an earlier version of the file had.
   const body = { kind, secret: '', proxy: '', ca: '', ...fields, alertmanager: { receiver, type, ...all } };
-  parseReceiver(body);
+  checkAsBroker(body);
+  if (!/^0?s?$/.test(ask(config.own, 'timeout')))
+    config.note(
+      [...config.own.path, 'timeout'],
+      `vedette waits ${durationText(limits.alerts.sendMs)} for an answer, and then tries again`,
+    );
   loseUnasked(config.own, ['send_resolved', ...Object.keys(shapes)], config);
   return body;
 }

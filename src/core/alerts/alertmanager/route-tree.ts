@@ -11,12 +11,13 @@ import { labelOf } from '../../data/model/names.ts';
 import { tooLarge } from '../../data/promql/regex.ts';
 import { parseTemplate, type Template } from '../../features/templates/parse.ts';
 import { HOUR_MS, MINUTE_MS } from '../../base/text/units.ts';
-import { type LabelMatcher, regexSizeOf } from '../send/matchers.ts';
+import { type LabelMatcher, needsQuotes, regexSizeOf } from '../send/matchers.ts';
 import type { Labels } from '../send/selection.ts';
 import { defaultTemplates } from './default-templates.ts';
 import { ALERTMANAGER } from './dialect.ts';
 import { type Conditions, conditionsIn, quoted } from './fields.ts';
 import { hideSettings, restoreSettings } from './hidden-settings.ts';
+import { goQuoted } from './labels.ts';
 import { contains, parseTimeInterval, type TimeInterval } from './time-intervals.ts';
 
 /** The fields that a route takes from its parent. */
@@ -89,7 +90,9 @@ function keyOf({ matchers }: Conditions): string {
   const texts = matchers
     .map(({ label, op, value, isFromMatchRe }) => ({ label, op, value: isFromMatchRe ? `^(?:${value})$` : value }))
     .sort((a, b) => order(a.label, b.label) || order(a.value, b.value) || OPS.indexOf(a.op) - OPS.indexOf(b.op))
-    .map(({ label, op, value }) => `${label}${op}${quoted(value)}`);
+    .map(({ label, op, value }) =>
+      needsQuotes(label) ? `${goQuoted(label)}${op}${goQuoted(value)}` : `${label}${op}${quoted(value)}`,
+    );
   return `{${texts.join()}}`;
 }
 

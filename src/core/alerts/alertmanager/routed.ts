@@ -1,11 +1,12 @@
 // Joins the tree of routes and the receivers of its integrations.
 //
-// Invariant: the tree sees the labels that an Alertmanager would get from vedette, so nothing changes when that is switched off.
+// Invariant: the tree sees the labels that PromQL shows. An Alertmanager gets the same, so nothing changes when that is switched off.
 import { remembered } from '../../base/cached.ts';
+import { filterValues } from '../../base/collections.ts';
 import type { Millis } from '../../base/ids.ts';
 import { limits } from '../../base/limits.ts';
 import type { Labels, Selectable } from '../send/selection.ts';
-import { cleaned, labelsText, managerLabels } from './labels.ts';
+import { askedForBy, cleaned, labelsText, managerLabels, ownLabels, withUnderscores } from './labels.ts';
 import { allRoutes, isMuted, type RouteTree, routesFor, type TreeRoute } from './route-tree.ts';
 import { sentLabels } from '../messages/sent-labels.ts';
 
@@ -13,6 +14,7 @@ export interface Routed {
   readonly tree: RouteTree;
   /** False until this broker has read the external labels, which routes may ask for. */
   isReady(): boolean;
+  /** The labels with which the alert is sent. */
   labelsOf(alert: Selectable): Labels;
   routesOf(alert: Selectable): readonly TreeRoute[];
 }
@@ -24,23 +26,25 @@ interface Known {
   readonly routes: readonly TreeRoute[];
 }
 
-/** Without the external labels. */
-export const labelsOfAlert = remembered(
-  (alert: Selectable): Labels => managerLabels({ ...alert, labels: sentLabels(alert), severityLabel: alert.severity }),
-);
+const asSent = (alert: Selectable) => ({ ...alert, labels: sentLabels(alert), severityLabel: alert.severity });
+
+/** The labels that the matchers of the file see, without the external ones. */
+export const labelsOfAlert = remembered((alert: Selectable): Labels => ownLabels(asSent(alert)));
 
 /** @param externalLabels returns null until they are read. */
 export function createRouted(tree: RouteTree, externalLabels: () => Labels | null): Routed {
   // Every receiver asks about every alert in each round.
   const known = new WeakMap<Labels, Known>();
+  const isAskedFor = askedForBy(allRoutes(tree.root).flatMap(({ matchers }) => matchers));
 
   function find(alert: Selectable): Known {
     const external = externalLabels();
     const inputs = [alert.rule, alert.subject, alert.severity, alert.seriesLabels, external];
     const before = known.get(alert.labels);
     if (before?.inputs.every((input, at) => input === inputs[at])) return before;
-    const labels = cleaned({ ...external, ...labelsOfAlert(alert) });
-    const found = { inputs, labels, routes: routesFor(tree.root, labels) };
+    const labels = cleaned({ ...external, ...managerLabels(asSent(alert)) });
+    const routes = routesFor(tree.root, { ...external, ...withUnderscores(labelsOfAlert(alert), isAskedFor) });
+    const found = { inputs, labels, routes };
     known.set(alert.labels, found);
     return found;
   }
@@ -77,10 +81,20 @@ export function keepsUp(routed: Routed, receiver: string, cause: Selectable, ale
 export interface GroupName {
   readonly key: string;
   readonly labels: Labels;
+  /** Why the group of a route is sent now. */
+  readonly reason?: GroupReason;
 }
 
+/** Webhooks compare these words. */
+export type GroupReason =
+  | 'first notification'
+  | 'new alerts added'
+  | 'some alerts resolved'
+  | 'all alerts resolved'
+  | 'repeat interval elapsed';
+
 export function groupAt({ key, groupBy }: Pick<TreeRoute, 'key' | 'groupBy'>, all: Labels): GroupName {
-  const isKept = ([name]: readonly [string, string]): boolean => groupBy.includes(name) || groupBy.includes('...');
-  const labels = Object.fromEntries(Object.entries(all).filter(isKept));
+  const isNamed = (name: string): boolean => groupBy.includes(name) || groupBy.includes('...');
+  const labels = filterValues(withUnderscores(all, isNamed), (_, name) => isNamed(name));
   return { key: `${key}:${labelsText(labels)}`, labels };
 }

@@ -4,6 +4,7 @@
 import { cached } from '../../base/cached.ts';
 import { labelOf } from '../../data/model/names.ts';
 import { isFromInhibitRules } from '../alertmanager/inhibit-rules.ts';
+import { askedForBy, withUnderscores } from '../alertmanager/labels.ts';
 import { labelsOfAlert } from '../alertmanager/routed.ts';
 import { parseMatchers } from '../send/matchers.ts';
 import type { Rule } from '../rules/rule.ts';
@@ -24,11 +25,12 @@ export type Table = (alert: Timed) => Readonly<Record<SideName, readonly Key[]> 
 /** As in Alertmanager, an alert that fits both sides is not held by another one that does. */
 function rowOf([name, { source, target, equal }]: readonly [string, Inhibition], external: Labels): Row {
   const isFromFile = isFromInhibitRules(name);
+  const isAskedFor = askedForBy([...parseMatchers(source), ...parseMatchers(target)]);
   // The file sees only the labels that Alertmanager would get. So a rule of Prometheus without a severity has none.
-  const sentValue = (alert: Timed, label: string) =>
-    labelOf(labelsOfAlert(alert), label) ?? labelOf(external, label) ?? '';
+  const sentValue = (alert: Timed, label: string, unless?: typeof isAskedFor) =>
+    labelOf(withUnderscores(labelsOfAlert(alert), unless), label) ?? labelOf(external, label) ?? '';
   const exactly = (matchers: readonly string[]) => (alert: Timed) =>
-    parseMatchers(matchers).every(({ label, matches }) => matches(sentValue(alert, label)));
+    parseMatchers(matchers).every(({ label, matches }) => matches(sentValue(alert, label, isAskedFor)));
   // The file was written for other alerts. A built-in one that fits by chance would hide what Alertmanager has sent.
   const isMeant = (rule: Rule | undefined): boolean =>
     !isFromFile || !rule?.isBuiltIn || source.some((matcher) => matcher.includes(rule.name));

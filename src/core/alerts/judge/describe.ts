@@ -3,8 +3,9 @@ import type { Check } from '../../features/checks/check.ts';
 import { shownUrl } from '../../features/checks/secrets.ts';
 import { instanceName } from '../../base/instances.ts';
 import { limits } from '../../base/limits.ts';
-import { VERBATIM } from '../../data/model/names.ts';
+import { isVerbatim, VERBATIM } from '../../data/model/names.ts';
 import { shownName } from '../../data/model/own-hosts.ts';
+import { promqlLabel } from '../../data/prometheus/names.ts';
 import type { Alert } from '../alert-log.ts';
 import { type Finding, hostOf, type SeriesValue } from './findings.ts';
 import { nameAt } from '../messages/markup.ts';
@@ -41,6 +42,10 @@ export function describe(
   const labels = rule.metric.startsWith('vedette.check.') ? { check: finding.owner } : labelsOf(rule, host, worst);
   return { host, text, labels, annotations: {}, severity: rule.severity };
 }
+
+/** True if the alert needs the mark `EXACT_NAMES`. */
+export const needsExactNames = ({ promql }: Rule, { series: [worst] }: Finding, labels: Alert['labels']): boolean =>
+  (promql !== '' || isVerbatim(worst?.labels ?? {})) && Object.keys(labels).some((name) => name !== promqlLabel(name));
 
 /** A message that a user has written gets no URL, because it may go to outsiders. */
 const urlText = ({ hasUsualMessage }: Rule, check: Check | undefined): string =>

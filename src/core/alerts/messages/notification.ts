@@ -3,7 +3,7 @@ import type { Millis } from '../../base/ids.ts';
 import type { LogLine } from '../../host/log-lines/lines.ts';
 import { shownName } from '../../data/model/own-hosts.ts';
 import { ageText } from '../../base/text/units.ts';
-import { type Acknowledgement, type AgreedAlert, alertId } from '../alert-log.ts';
+import { type Acknowledgement, type AgreedAlert, alertId, EXACT_NAMES, hasExactNames } from '../alert-log.ts';
 import type { GroupName } from '../alertmanager/routed.ts';
 import { builtInRules } from '../rules/built-in.ts';
 import type { Cause } from '../causes/cause.ts';
@@ -24,6 +24,7 @@ type Recorded =
   | 'text'
   | 'firedMs'
   | 'labels'
+  | 'seriesLabels'
   | 'series'
   | 'ties'
   | 'endNote'
@@ -122,6 +123,7 @@ export function toNotification(
     text: withHost(textFor(receiver, alert, rule, title), host),
     firedMs,
     labels: sentLabels(alert),
+    ...(hasExactNames(alert) && { seriesLabels: EXACT_NAMES }),
     endedMs: state === 'ended' ? sinceMs : null,
     why: adviceOf(rule, alert),
     isOwnWhy: rule?.why === builtInRules.get(alert.rule)?.why,

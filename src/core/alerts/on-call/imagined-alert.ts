@@ -2,7 +2,7 @@
 import type { Millis } from '../../base/ids.ts';
 import { instanceName } from '../../base/instances.ts';
 import { HOUR_MS } from '../../base/text/units.ts';
-import { type AgreedAlert, alertFromProto, type Ties } from '../alert-log.ts';
+import { type AgreedAlert, alertFromProto, EXACT_NAMES, type Ties } from '../alert-log.ts';
 import { hostOf, keyOf } from '../judge/findings.ts';
 import { parseRule, type Rule } from '../rules/rule.ts';
 import type { Labels } from '../send/selection.ts';
@@ -11,6 +11,7 @@ export interface Imagined {
   readonly rule: string;
   /** A host, a check, a broker or a receiver; '' for the cluster. */
   readonly host: string;
+  /** With the names that PromQL shows. */
   readonly labels: Labels;
   readonly hostLabels: Labels;
   readonly ties?: Ties;
@@ -45,6 +46,7 @@ export function imagineAlert(
     sinceMs: atMs,
     firedMs: atMs,
     labels,
+    seriesLabels: EXACT_NAMES,
     hostLabels,
     ties: imagined.ties ?? null,
   });

@@ -7,6 +7,7 @@ import { RE2JS } from 're2js';
 import { cached, remembered } from '../../base/cached.ts';
 import { describeError, invalidArgument } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
+import { unquote } from '../../data/promql/literals.ts';
 import { choicesOf } from '../../data/promql/matchers.ts';
 import { regexSize } from '../../base/text/regex-size.ts';
 import type { Matcher } from '../../data/promql/syntax.ts';
@@ -20,16 +21,19 @@ export interface LabelMatcher extends Matcher {
 const { max, lengthMax, regexSizeMax, rememberedMax } = limits.alerts.matchers;
 
 const QUOTED = String.raw`"(?:[^"\\]|\\[^])*"`;
+const PLAIN_NAME = String.raw`[^\s{}!=~,\\"'${'`'}]+`;
+const ONLY_PLAIN_NAME = new RegExp(`^${PLAIN_NAME}$`);
 /** One matcher and the comma after it. A value without quotes ends at a comma. */
 const MATCHER = new RegExp(
-  String.raw`\s*(${QUOTED}|[^\s{}!=~,\\"'${'`'}]+)\s*(=~|!~|!=|=)\s*(?:(${QUOTED})\s*|((?:[^,"\\]|\\[^,]|\\(?=,|$))*))(?:,|$)`,
+  String.raw`\s*(${QUOTED}|${PLAIN_NAME})\s*(=~|!~|!=|=)\s*(?:(${QUOTED})\s*|((?:[^,"\\]|\\[^,]|\\(?=,|$))*))(?:,|$)`,
   'y',
 );
 
 /** As in Alertmanager, any other backslash stays. So `"\d+"` and `"\\d+"` are the same regular expression. */
 const unescaped = (text: string): string =>
   text.replace(/\\(["\\n])/g, (_, next: string) => (next === 'n' ? '\n' : next));
-const unquoted = (text: string): string => (text.startsWith('"') ? unescaped(text.slice(1, -1)) : text);
+const unquoted = (text: string, hasGoEscapes: boolean): string =>
+  text.startsWith('"') ? ((hasGoEscapes ? unquote(text) : null) ?? unescaped(text.slice(1, -1))) : text;
 
 const refusal = (text: string, problem: string) =>
   invalidArgument('matchers', `matchers has ${JSON.stringify(cutText(text, 200))}: ${problem}`);
@@ -37,16 +41,25 @@ const refusal = (text: string, problem: string) =>
 function matchersIn(text: string): Matcher[] {
   const trimmed = text.trim();
   const list = trimmed.startsWith('{') ? trimmed.slice(1).replace(/\}$/, '').trimEnd() : trimmed;
-  const found: Matcher[] = [];
+  const found: Record<'name' | 'op' | 'quoted' | 'plain', string>[] = [];
   for (let at = 0; at < list.length || found.length === 0; at = MATCHER.lastIndex) {
     MATCHER.lastIndex = at;
-    const [, name, op, quoted, plain = ''] = MATCHER.exec(list) ?? [];
+    const [, name, op = '', quoted = '', plain = ''] = MATCHER.exec(list) ?? [];
     if (name === undefined || name === '""')
-      throw refusal(text, 'write a label, one of = != =~ !~, and a value in double quotes, such as team=~"shop|pay"');
-    const value = quoted === undefined ? unescaped(plain.trimEnd()) : unquoted(quoted);
-    found.push({ label: unquoted(name), op: op as Matcher['op'], value });
+      throw refusal(
+        text,
+        'write a label, one of = != =~ !~, and a value in double quotes, such as team=~"shop|pay". A name with a space needs quotes, too',
+      );
+    found.push({ name, op, quoted, plain });
   }
-  return found;
+  // If a text has a quoted or a UTF-8 name, Alertmanager reads all escapes of Go in it.
+  const isUtf8 = found.some(({ name }) => !/^[A-Za-z_:][\w:]*$/.test(name));
+  return found.map(({ name, op, quoted, plain }) => {
+    // A regular expression knows them itself, except those of Unicode. So a stored one keeps its meaning.
+    const hasGoEscapes = isUtf8 && (!op.endsWith('~') || /\\[uU]/.test(quoted));
+    const value = quoted === '' ? unescaped(plain.trimEnd()) : unquoted(quoted, hasGoEscapes);
+    return { label: unquoted(name, true), op: op as Matcher['op'], value };
+  });
 }
 
 const isRegex = ({ op }: Matcher): boolean => op.endsWith('~');
@@ -104,4 +117,6 @@ export function matchersOf({ matchers }: Readonly<Record<string, unknown>>): rea
   return list;
 }
 
-export const matcherText = ({ label, op, value }: Matcher): string => `${label}${op}${JSON.stringify(value)}`;
+export const needsQuotes = (name: string): boolean => !ONLY_PLAIN_NAME.test(name);
+export const nameText = (name: string): string => (needsQuotes(name) ? JSON.stringify(name) : name);
+export const matcherText = ({ label, op, value }: Matcher): string => `${nameText(label)}${op}${JSON.stringify(value)}`;

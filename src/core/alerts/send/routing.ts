@@ -66,7 +66,7 @@ export function parseRouting(json: RuleJson): Routing {
 function parseGroupBy(json: RuleJson): readonly string[] {
   const labels = listOf(json, 'groupBy');
   const { groupByMax } = limits.alerts;
-  const areNames = labels.every((label) => !/[\s,="]/.test(label) && (label !== '...' || labels.length === 1));
+  const areNames = labels.every((label) => !/[,="]|^\s|\s$/.test(label) && (label !== '...' || labels.length === 1));
   if (areNames && labels.length <= groupByMax) return labels;
   throw invalidArgument(
     'groupBy',

@@ -3,12 +3,11 @@
 import { didYouMean } from '../../base/text/did-you-mean.ts';
 import { foreignLabelHint } from '../../base/text/foreign-patterns.ts';
 import { instanceName } from '../../base/instances.ts';
-import { splitValues } from '../../data/model/labels.ts';
+import { spellingsOf, splitValues } from '../../data/model/labels.ts';
 import { compileGlob } from '../../data/model/names.ts';
-import { promqlLabel } from '../../data/prometheus/names.ts';
 import { shownName } from '../../data/model/own-hosts.ts';
 import { builtInAlerts } from '../rules/built-in.ts';
-import { type LabelMatcher, matcherText, parseMatchers } from './matchers.ts';
+import { type LabelMatcher, matcherText, nameText, parseMatchers } from './matchers.ts';
 import type { Match } from './routing.ts';
 import type { Rule } from '../rules/rule.ts';
 import type { Labels, Selectable } from './selection.ts';
@@ -25,7 +24,7 @@ export interface LabelSources {
 /** The values that alerts have, or may get, in a label. Null if a template can give it any value, or if the hosts are not known. */
 function valuesOf({ names, rules, alerts }: LabelSources, label: string): string[] | null {
   if (rules === null) return null;
-  const isLabel = (name: string): boolean => promqlLabel(name) === promqlLabel(label);
+  const isLabel = spellingsOf(label);
   const within = (labels: Labels) => Object.entries(labels).flatMap(([name, value]) => (isLabel(name) ? value : []));
   const ofRules = rules.flatMap(({ name, severity, prometheus }) =>
     within({ alertname: prometheus?.name ?? name, severity, ...prometheus?.labels }),
@@ -95,7 +94,7 @@ function conflictWarnings(matchers: readonly LabelMatcher[]): string[] {
     const other = one.op === '=' ? matchers.find(conflicts) : undefined;
     return other === undefined
       ? []
-      : `no alert can have both ${matcherText(one)} and ${matcherText(other)}; for a choice, write ${one.label}=~"a|b"`;
+      : `no alert can have both ${matcherText(one)} and ${matcherText(other)}; for a choice, write ${nameText(one.label)}=~"a|b"`;
   });
 }
 

@@ -39,12 +39,18 @@ export function labelsOfHost({ labels, jobs = [] }: Labelled = { labels: {} }): 
   return all;
 }
 
-/** OpenTelemetry's `cloud.region` is Prometheus's `cloud_region`. Either name finds the label. */
+/** OpenTelemetry's `cloud.region` is Prometheus's `cloud_region`. Two names that only have the same form with underscores stay apart. */
+export function spellingsOf(name: string): (other: string) => boolean {
+  const spelt = promqlLabel(name);
+  return (other) => other === name || other === spelt || (spelt === name && promqlLabel(other) === name);
+}
+
+/** Either spelling of a name finds the label. */
 export function findLabel(labels: Labels, name: string): string | undefined {
   const exact = labelOf(labels, name);
   if (exact !== undefined || /^[A-Za-z][A-Za-z0-9]*$/.test(name)) return exact;
-  const spelt = promqlLabel(name);
-  return Object.entries(labels).find(([other]) => promqlLabel(other) === spelt)?.[1];
+  const isLabel = spellingsOf(name);
+  return Object.entries(labels).find(([other]) => isLabel(other))?.[1];
 }
 
 /** Returns a test for the values of a label. One of them must match the name or glob. A missing label matches only '', and not `*`. */

@@ -5,7 +5,7 @@ import { Answered } from '../../answers/answered.tsx';
 import { createSaver } from '../../answers/save-document.ts';
 import { request } from '../../parts/api.ts';
 import { DeleteButton } from '../../parts/delete-button.tsx';
-import { Field, FormDialog, matchersIn, namesIn } from '../../parts/form-dialog.tsx';
+import { Field, FormDialog, matchersIn } from '../../parts/form-dialog.tsx';
 import { may } from '../../store/session.ts';
 import type { AlertsData, Inhibition } from './alerts-data.ts';
 
@@ -36,7 +36,8 @@ function InhibitionDialog(props: { start: Inhibition; onClose: () => void }) {
     const body = {
       source: form.source === first.source ? source : matchersIn(form.source),
       target: form.target === first.target ? target : matchersIn(form.target),
-      equal: namesIn(form.equal),
+      // The name of a label may have spaces.
+      equal: form.equal.split(',').flatMap((label) => label.trim() || []),
     };
     const { warnings } = await saveAs(params.name, { ...body, version }, (sent) =>
       request('PUT /api/v1/alerts/inhibitions/{name}', { params, body: sent }),

@@ -114,7 +114,7 @@ async function applyReceivers(stack: Stack, file: RuleFile, dashboardUrl: string
   for (const name of applied.receivers) if (!file.receivers.has(name)) await deleteDocument(stack, receiverKind, name);
   if (applied.hasRoutes && file.alertmanager === undefined) {
     await deleteDocument(stack, routeTreeKind, TREE_NAME);
-    await change(stack, { ...emptyRuleFile(), alertmanager: { integrations: [], losses: 0 } }, options, false);
+    await change(stack, { ...emptyRuleFile(), alertmanager: { integrations: [], losses: [] } }, options, false);
   }
   applied.receivers = [...file.receivers.keys()];
   applied.hasRoutes = file.alertmanager !== undefined;
