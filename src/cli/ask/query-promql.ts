@@ -15,6 +15,7 @@ import { querySeries } from './query-screen.ts';
 import { printAnswer } from '../common/print/output.ts';
 
 type Result = Json<'PrometheusResult'>;
+type Sample = readonly [seconds: number, text: string];
 
 /** `--json` prints all. */
 const SERIES_MAX = 1_000;
@@ -83,9 +84,13 @@ function promqlLines({ result, title, steps }: PromqlAnswer, width: number, pain
   if (data.resultType === 'vector') {
     const shown = (isRanked ? data.result : byLabels(data.result)).slice(0, SERIES_MAX);
     const names = labelNames(shown);
-    const rows = shown.map(({ metric, value }) => [
+    const rows = shown.map(({ metric, value, histogram }) => [
       ...names.map((name) => cell(labelIn(metric, name))),
-      cell(rounded(numberOf(value[1]))),
+      cell(
+        histogram
+          ? `count ${rounded(histogram[1].count)}, sum ${rounded(histogram[1].sum)}`
+          : rounded(value?.[1] ?? ''),
+      ),
     ]);
     const titles = names.map((name) => (name === '__name__' ? 'metric' : printable(name)));
     return [paint('bold', head), '', table([...titles, 'value'], rows).trimEnd(), ...notes];
@@ -93,11 +98,25 @@ function promqlLines({ result, title, steps }: PromqlAnswer, width: number, pain
   const shown = byLabels(data.result).slice(0, SERIES_MAX);
   const all = labelNames(shown);
   const differing = all.filter((name) => new Set(shown.map(({ metric }) => labelIn(metric, name))).size > 1);
-  const columns = shown.map(({ metric, values }) => ({
-    metric: (shown.length > 1 ? differing : all).flatMap((name) => labelIn(metric, name) || []).join(' ') || 'value',
-    ...({ labels: {}, unit: '', kind: 'gauge' } as const),
-    values: steps === null ? values.map(([, text]) => numberOf(text)) : inSteps(values, steps),
-  }));
+  const columns = shown.flatMap(({ metric, values = [], histograms = [] }) => {
+    const words = (shown.length > 1 ? differing : all).flatMap((name) => labelIn(metric, name) || []);
+    const column = (name: string, samples: readonly Sample[]) => ({
+      metric: name,
+      labels: {},
+      unit: '',
+      kind: 'gauge' as const,
+      values: steps === null ? samples.map(([, text]) => numberOf(text)) : inSteps(samples, steps),
+    });
+    const ofHistograms = (figure: 'count' | 'sum') =>
+      column(
+        [...words, `(${figure})`].join(' '),
+        histograms.map(([seconds, one]) => [seconds, one[figure]]),
+      );
+    return [
+      ...(values.length === 0 ? [] : [column(words.join(' ') || 'value', values)]),
+      ...(histograms.length === 0 ? [] : [ofHistograms('count'), ofHistograms('sum')]),
+    ];
+  });
   return [...querySeries(head, { complete: true, columns }, width, paint), ...notes];
 }
 
@@ -118,13 +137,10 @@ function byLabels<Series extends { readonly metric: Labels }>(series: readonly S
 
 const numberOf = (text: string): number => Number(text.replace('Inf', 'Infinity'));
 
-const rounded = (value: number): number => significant(value, 6);
+const rounded = (text: string): number => significant(numberOf(text), 6);
 
 /** NaN for the steps without a value, so that an outage is blank. */
-function inSteps(
-  samples: readonly (readonly [seconds: number, text: string])[],
-  { startMs, endMs, stepMs }: NonNullable<PromqlAnswer['steps']>,
-): number[] {
+function inSteps(samples: readonly Sample[], { startMs, endMs, stepMs }: NonNullable<PromqlAnswer['steps']>): number[] {
   const values = new Array<number>(Math.round((endMs - startMs) / stepMs) + 1).fill(Number.NaN);
   for (const [seconds, text] of samples) values[Math.round((seconds * 1000 - startMs) / stepMs)] = numberOf(text);
   return values;

@@ -30,9 +30,9 @@ export interface Results {
 
 function seriesIn({ data }: Json<'PrometheusResult'>): ResultSeries[] {
   if (data.resultType === 'matrix')
-    return data.result.map(({ metric, values }) => ({ labels: metric, samples: values }));
+    return data.result.map(({ metric, values = [] }) => ({ labels: metric, samples: values }));
   if (data.resultType === 'vector')
-    return data.result.map(({ metric, value }) => ({ labels: metric, samples: [value] }));
+    return data.result.map(({ metric, value }) => ({ labels: metric, samples: value ? [value] : [] }));
   return [{ labels: {}, samples: [data.result] }];
 }
 

@@ -35,30 +35,52 @@ const timeText = (ms: number | null): string => (ms ? (new Date(ms).toJSON()?.re
 const troubleFirst = <T extends { readonly state: string }>(results: readonly T[], ...last: string[]): T[] =>
   results.toSorted((a, b) => last.indexOf(a.state) - last.indexOf(b.state));
 
+/** At most `pointsMax` of the points, with the last one. */
+function thinned<Point>(all: readonly Point[]): Point[] {
+  const every = Math.ceil(all.length / limits.mcp.pointsMax);
+  return all.filter((_, at) => (all.length - 1 - at) % every === 0);
+}
+
+const cutNote = (shown: number, all: number): string => `${shown} of ${all} points; ask for a shorter range to see all`;
+
 /** Thins a long series out. The extremes are those of all points, so a peak is never lost. */
 function pointsOf(values: readonly (readonly [number, string])[]): object {
-  const every = Math.ceil(values.length / limits.mcp.pointsMax);
   const shown = (point?: readonly [number, string]) => point && [timeText(point[0] * 1000), point[1]];
-  const points = values.filter((_, at) => (values.length - 1 - at) % every === 0).map(shown);
-  if (every <= 1) return { points };
+  const points = thinned(values).map(shown);
+  if (points.length === values.length) return { points };
   const numberOf = (text: string) => Number(text.replace('Inf', 'Infinity'));
   const sorted = values.filter(([, text]) => text !== 'NaN').sort((a, b) => numberOf(a[1]) - numberOf(b[1]));
-  const cut = `${points.length} of ${values.length} points; ask for a shorter range to see all`;
-  return { cut, min: shown(sorted[0]), max: shown(sorted.at(-1)), points };
+  return { cut: cutNote(points.length, values.length), min: shown(sorted[0]), max: shown(sorted.at(-1)), points };
 }
+
+function histogramsOf(all: readonly (readonly [number, { readonly count: string; readonly sum: string }])[]): object {
+  const histograms = thinned(all).map(([seconds, one]) => [timeText(seconds * 1000), pick(one, 'count', 'sum')]);
+  return histograms.length === all.length
+    ? { histograms }
+    : { cut: cutNote(histograms.length, all.length), histograms };
+}
+
+const OF_HISTOGRAMS = 'A native histogram is shown without its buckets. Use histogram_quantile(0.9, rate(NAME[5m])).';
 
 function seriesView({ data, warnings, infos }: Answer<'GET /prometheus/api/v1/query'>): View {
   const results =
     data.resultType === 'matrix'
-      ? data.result.map(({ metric, values }) => ({ metric, ...pointsOf(values) }))
+      ? data.result.map(({ metric, values, histograms }) => ({
+          metric,
+          ...(histograms && histogramsOf(histograms)),
+          ...(values && pointsOf(values)),
+        }))
       : data.resultType === 'vector'
-        ? data.result.map(({ metric, value }) => ({ metric, value: value[1] }))
+        ? data.result.map(({ metric, value, histogram }) =>
+            histogram ? { metric, histogram: pick(histogram[1], 'count', 'sum') } : { metric, value: value?.[1] },
+          )
         : [{ value: data.result[1] }];
+  const hint = results.some((one) => 'histogram' in one || 'histograms' in one) ? OF_HISTOGRAMS : '';
   return {
     results,
     warnings,
     infos,
-    hint: results.length > 0 ? '' : 'No series matches. metric_names lists the names.',
+    hint: results.length > 0 ? hint : 'No series matches. metric_names lists the names.',
   };
 }
 

@@ -41,7 +41,10 @@ async function ask(question: Question, [from, to]: Range, signal: AbortSignal): 
       const { data, ...rest } = await request('POST /prometheus/api/v1/query', { form: asked, signal });
       if (data.resultType === 'matrix') throw new Error('query_result needs a query without a range at its end');
       if (data.resultType !== 'vector') return { ...rest, data: [data.result[1]] };
-      const lines = data.result.map(({ metric, value }) => `${seriesText(metric)} ${value[1]} ${value[0] * 1000}`);
+      const lines = data.result.map(({ metric, value, histogram }) => {
+        const [seconds, text] = value ?? [histogram?.[0] ?? 0, histogram?.[1].count];
+        return `${seriesText(metric)} ${text} ${seconds * 1000}`;
+      });
       return { ...rest, data: lines };
     }
     default: {

@@ -48,7 +48,7 @@ function brokersOf(status: Json<'ClusterStatus'>, { data }: AnswerOf<'POST /prom
     const own = samples.filter(({ metric }) => metric['instance'] === `vedette/${id}`);
     const [freeBytes, daysUntilFull, removedEarly, endSeconds] = FIGURES.map((name) => {
       const sample = own.find(({ metric }) => metric['__name__'] === name);
-      return sample && Number(sample.value[1]);
+      return sample?.value && Number(sample.value[1]);
     });
     return {
       id,

@@ -6,13 +6,27 @@ const success = <Data extends z.ZodType>(data: Data) =>
   z.object({ status: z.literal('success'), data, warnings: texts.exactOptional() });
 
 const sample = z.tuple([z.number(), text]).describe('Seconds since 1970, and the value as text.');
+const bucket = z
+  .tuple([count, text, text, text])
+  .describe(
+    'Which bounds it includes (0: upper, 1: lower, 2: none, 3: both), its lower and upper bound, and its count.',
+  );
+const histogram = z
+  .tuple([z.number(), z.object({ count: text, sum: text, buckets: z.array(bucket).exactOptional() })])
+  .describe('Seconds since 1970, and a native histogram with its buckets that are not empty.');
 const matrix = z.object({
   resultType: z.literal('matrix'),
-  result: z.array(z.object({ metric: labels, values: z.array(sample) })),
+  result: z.array(
+    z.object({
+      metric: labels,
+      values: z.array(sample).exactOptional(),
+      histograms: z.array(histogram).exactOptional(),
+    }),
+  ),
 });
 const vector = z.object({
   resultType: z.literal('vector'),
-  result: z.array(z.object({ metric: labels, value: sample })),
+  result: z.array(z.object({ metric: labels, value: sample.exactOptional(), histogram: histogram.exactOptional() })),
 });
 const single = z.object({ resultType: z.enum(['scalar', 'string']), result: sample });
 
