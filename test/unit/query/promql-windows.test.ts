@@ -1,7 +1,7 @@
 // A query over a long range reads the samples in its windows, and hardly any between them.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { firstAfter } from '../../../src/core/data/promql/first-after.ts';
+import { firstAfter } from '../../../src/core/data/promql/windows/first-after.ts';
 import { type Selection, selectSteps } from '../../../src/core/data/promql/select.ts';
 import { finish } from '../../../src/core/base/work.ts';
 import { createRandom } from '../../../src/streams/random.ts';

@@ -12,7 +12,7 @@ import { instanceOf } from '../../../core/data/prometheus/series.ts';
 import type { FoundSeries } from '../../../core/data/promql/codec.ts';
 import type { SelectedSeries } from '../../../core/data/promql/evaluate.ts';
 import { joinSteps, keyedSeries } from '../../../core/data/promql/join-steps.ts';
-import { selectWindows, windowsOf } from '../../../core/data/promql/reduced-windows.ts';
+import { selectWindows, windowsOf } from '../../../core/data/promql/windows/reduced-windows.ts';
 import { type Labels, type Samples, timeOf } from '../../../core/data/promql/samples.ts';
 import { isInstant, noValues, type Selected, type Selection, windowsFit } from '../../../core/data/promql/select.ts';
 import { endsFollowFromWindows, endsOf } from '../../../core/data/promql/staleness.ts';

@@ -1,4 +1,4 @@
-// The functions of PromQL whose arguments have one value per step. Functions of ranges are in range-functions.ts.
+// The functions of PromQL whose arguments have one value per step. Functions of ranges are in windows/range-functions.ts.
 import { VedetteError } from '../../base/errors.ts';
 import { each, mapped, sorted, type Work } from '../../base/work.ts';
 import { compareValues } from './aggregate.ts';

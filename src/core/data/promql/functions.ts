@@ -1,5 +1,5 @@
 // The arguments and results of all functions.
-import { RANGE_FUNCTIONS } from './range-functions.ts';
+import { RANGE_FUNCTIONS } from './windows/range-functions.ts';
 import { BOUNDED_FUNCTIONS, DATE_FUNCTIONS, MATH_FUNCTIONS } from './vector-functions.ts';
 
 export type ValueType = 'scalar' | 'vector' | 'matrix' | 'string';

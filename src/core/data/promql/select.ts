@@ -4,8 +4,8 @@ import type { Millis } from '../../base/ids.ts';
 import { limits } from '../../base/limits.ts';
 import { SLICE, type Work } from '../../base/work.ts';
 import type { Grouping } from './aggregate.ts';
-import { firstAfter } from './first-after.ts';
-import { RANGE_FUNCTIONS, unitsPerSample, type Window } from './range-functions.ts';
+import { firstAfter } from './windows/first-after.ts';
+import { RANGE_FUNCTIONS, unitsPerSample, type Window } from './windows/range-functions.ts';
 import { type Histograms, type Samples, type Steps, timeOf, tooManySteps } from './samples.ts';
 import type { Matcher } from './syntax.ts';
 
@@ -14,7 +14,7 @@ export interface Selection {
   readonly matchers: readonly Matcher[];
   /**
    * `value`: the newest sample that is not older than the range; `timestamp`: its time; `samples`: all samples of the range that ends at the
-   * only step; `series`: only the labels; or a function over the range (range-functions.ts).
+   * only step; `series`: only the labels; or a function over the range (windows/range-functions.ts).
    */
   readonly fn: string;
   readonly parameters: readonly number[];

@@ -1,6 +1,6 @@
 // Finds the end of a series. Prometheus marks the end when a scrape fails or lacks the series. Here it is inferred from the sample times.
 import type { Millis } from '../../base/ids.ts';
-import { firstAfter } from './first-after.ts';
+import { firstAfter } from './windows/first-after.ts';
 import { timeOf as timeOfStep } from './samples.ts';
 import type { Selection } from './select.ts';
 

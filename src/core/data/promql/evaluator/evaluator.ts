@@ -16,7 +16,7 @@ import {
 import { typeOf } from '../check.ts';
 import type { Evaluation, Query } from '../evaluate.ts';
 import { sameLabels } from '../label-functions.ts';
-import { RANGE_FUNCTIONS } from '../range-functions.ts';
+import { RANGE_FUNCTIONS } from '../windows/range-functions.ts';
 import { checkHeld, seriesUnits, sizeOf, stepUnits, type Steps, type StepSeries } from '../samples.ts';
 import { type Aggregation, type Binary, type Call, type Expr, SET_OPERATORS, withoutParens } from '../syntax.ts';
 import { positionOf } from '../syntax-errors.ts';

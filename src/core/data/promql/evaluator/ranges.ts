@@ -8,7 +8,7 @@ import { type AddWarning, checkQuantiles } from '../call-function.ts';
 import { typeOf } from '../check.ts';
 import type { Evaluation, Query } from '../evaluate.ts';
 import { dropNames } from '../label-functions.ts';
-import { KEEPS_NAME } from '../range-functions.ts';
+import { KEEPS_NAME } from '../windows/range-functions.ts';
 import {
   checkResultSize,
   type Labels,

@@ -1,5 +1,5 @@
 // Finds the edge of a window without reading the times between two windows. A query over a month has hundreds of samples in each step.
-import type { Millis } from '../../base/ids.ts';
+import type { Millis } from '../../../base/ids.ts';
 
 /**
  * The index of the first time after `timeMs`, or the number of times if there is none. A right guess costs two reads. From a wrong one,

@@ -1,7 +1,7 @@
 // Functions over a window of samples, such as `rate(x[5m])`. A window excludes its left edge, as in Prometheus 3.
-import type { Millis } from '../../base/ids.ts';
-import type { Stretch } from '../compute/growth.ts';
-import { ACCUMULATORS, quantileOf } from './accumulators.ts';
+import type { Millis } from '../../../base/ids.ts';
+import type { Stretch } from '../../compute/growth.ts';
+import { ACCUMULATORS, quantileOf } from '../accumulators.ts';
 
 /** The samples `from` to `to` (exclusive) of a series. */
 export interface Window {

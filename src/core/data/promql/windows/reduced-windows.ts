@@ -1,10 +1,10 @@
 // Lets the reducer of aggregates go through the windows of a selection (core/data/compute/windows.ts), and finishes what it has found.
-import { parseFunction } from '../compute/functions.ts';
-import { STRETCH } from '../compute/growth.ts';
-import type { WindowRequest } from '../compute/windows.ts';
+import { parseFunction } from '../../compute/functions.ts';
+import { STRETCH } from '../../compute/growth.ts';
+import type { WindowRequest } from '../../compute/windows.ts';
 import { extrapolate, stretch } from './range-functions.ts';
-import { noValues, type Selected, type Selection } from './select.ts';
-import { AFTER_MS } from './staleness.ts';
+import { noValues, type Selected, type Selection } from '../select.ts';
+import { AFTER_MS } from '../staleness.ts';
 
 /** The reducer's function for each one of PromQL that it can serve. For the others, it only collects the samples. */
 const REDUCED: ReadonlyMap<string, string> = new Map([
