@@ -74,6 +74,7 @@ import { MalformedMessage } from '../../src/core/data/protocols/wire-reader.ts';
 import { opentelemetry, prometheus, vedette } from '../../src/core/data/proto/proto.ts';
 import { createVirtualClock } from '../../src/streams/time/virtual-clock.ts';
 import { series } from '../support/fake-shard.ts';
+import { histogramOf } from '../support/native-histograms.ts';
 import { hostRows, sampleRecord } from '../support/rows.ts';
 import { otlpRequest, remoteWriteRequest } from './captured.ts';
 import { ofBytes, ofGuarded, ofText, ofValues, type Parser } from './fuzz.ts';
@@ -109,11 +110,13 @@ function selectionsOf(text: string): Selection[] {
 const selections = [
   'sum by (host) (rate(http_requests_total{code=~"5..", job!="a"}[5m] offset 1h)) / 3 > bool 0.5',
   'quantile_over_time(0.9, a{b="c"}[1m]) + timestamp(up) + max_over_time(a[5m:30s] @ end())',
+  'histogram_count(rate(a[1m] smoothed)) + changes(a[1m] anchored)',
 ].flatMap(selectionsOf);
 const sampleTimes = Float64Array.from({ length: 20 }, (_, at) => NOW - 100_000 + at * 5_000);
 const sampleValues = sampleTimes.map((time) => time % 7);
+const sampleHistograms = Array.from(sampleValues, (value, at) => (at < 10 ? undefined : histogramOf([value, -at])));
 const selectSample = (selection: Selection) =>
-  finish(selectSteps({ times: sampleTimes, values: sampleValues }, selection));
+  finish(selectSteps({ times: sampleTimes, values: sampleValues, histograms: sampleHistograms }, selection));
 const encodedSeries = selections.map((selection) =>
   finish(
     encodeFound({
@@ -407,6 +410,7 @@ export const networkParsers: readonly Parser[] = [
       'sum by (host) (rate(http_requests_total{code=~"5..", job!="a"}[5m] offset 1h)) / 3 > bool 0.5',
       'histogram_quantile(0.9, sum(rate(x_bucket[1m])) by (le))',
       'topk(3, avg_over_time(a[1h:5m] @ end()))',
+      'histogram_sum(rate(a[5m] anchored) </ 2)',
     ],
     (query) => parsePromql(query, { stepMs: 1_000, rangeMs: 60_000 }),
   ),

@@ -1,11 +1,13 @@
 // Runs scripts in the language of Prometheus's own tests
-// (https://github.com/prometheus/prometheus/blob/main/promql/promqltest/README.md). Native histograms are left out.
-import { describeError } from '../../src/core/base/errors.ts';
+// (https://github.com/prometheus/prometheus/blob/main/promql/promqltest/README.md).
+import { describeError, hasCode } from '../../src/core/base/errors.ts';
 import type { QueryValue } from '../../src/core/data/promql/evaluate.ts';
 import { promqlDuration, promqlNumber, unquote } from '../../src/core/data/promql/literals.ts';
+import { type Value, valueAt } from '../../src/core/data/promql/native/values.ts';
 import { parsePromql } from '../../src/core/data/promql/parse.ts';
 import { type Labels, labelKey, labelsText } from '../../src/core/data/promql/samples.ts';
 import { createPromqlStore } from './promql-store.ts';
+import { asCustomHistograms, expandHistograms, isCloseHistogram, type LoadedSeries } from './script-histograms.ts';
 
 export interface ScriptResult {
   readonly line: number;
@@ -19,14 +21,13 @@ export interface ScriptResult {
 interface Expected {
   readonly labels: Labels;
   /** Null: no value. */
-  readonly values: readonly (number | null)[];
+  readonly values: readonly (Value | null)[];
 }
 
 const EPSILON = 1e-6;
 
 export function runPromqlScript(text: string): ScriptResult[] {
   const store = createPromqlStore();
-  const native = new Set<string>();
   const results: ScriptResult[] = [];
   const lines = text.split('\n').map((line) => line.trimEnd());
   for (let at = 0; at < lines.length; at++) {
@@ -39,23 +40,26 @@ export function runPromqlScript(text: string): ScriptResult[] {
       if (next === '') break;
       if (!next.startsWith('#')) body.push(next);
     }
-    if (line === 'clear') {
-      store.clear();
-      native.clear();
-    } else if (line.startsWith('load')) load(line, body);
+    if (line === 'clear') store.clear();
+    else if (line.startsWith('load')) load(line, body);
     else results.push({ line: first + 1, ...check(line, body) });
   }
   return results;
 
   function load(line: string, body: readonly string[]): void {
     const every = promqlDuration(line.split(/\s+/)[1] ?? '') ?? 0;
-    for (const seriesLine of body) {
-      const { labels, values, isNative } = seriesOf(seriesLine);
-      // `load_with_nhcb` also loads classic histograms as native ones.
-      if (isNative || line.startsWith('load_with')) native.add((labels['__name__'] ?? '').replace(/_bucket$/, ''));
-      const samples = values.flatMap((value, step) => (value === 'none' ? [] : [{ time: step * every, value }]));
+    const loaded: LoadedSeries[] = body
+      // Start timestamps are not stored.
+      .filter((seriesLine) => !seriesLine.includes('@st'))
+      .map(seriesOf)
+      .map(({ labels, values }) => ({
+        labels,
+        samples: values.flatMap((value, step) => (value === 'none' ? [] : [{ time: step * every, value }])),
+      }));
+    for (const { labels, samples } of loaded.concat(
+      line.startsWith('load_with_nhcb') ? asCustomHistograms(loaded) : [],
+    ))
       if (samples.length > 0) store.add(labels, samples);
-    }
   }
 
   function check(line: string, body: readonly string[]): Omit<ScriptResult, 'line'> {
@@ -63,15 +67,11 @@ export function runPromqlScript(text: string): ScriptResult[] {
       /^eval(_\w+)? (?:instant at (\S+)|range from (\S+) to (\S+) step (\S+)) (.*)$/.exec(line) ?? [];
     const skipped = (reason: string) => ({ query, problem: '', skipped: reason });
     const checked = (problem: string) => ({ query, problem, skipped: '' });
-    if (body.some((text) => text.includes('{{'))) return skipped('native histograms');
-    if ([...native].some((name) => new RegExp(`\\b${name}\\b`).test(query))) return skipped('native histograms');
-    // A selector without a name may also match native histograms, and the expected notes may be about them.
-    if (native.size > 0 && (/__name__=~/.test(query) || /^expect (?:info|warn)/m.test(body.join('\n'))))
-      return skipped('native histograms');
     const startMs = timeOf(instant ?? from);
     const endMs = instant === undefined ? timeOf(to) : startMs;
     const stepMs = instant === undefined ? timeOf(step) : 0;
     const expectations = body.filter((text) => text.startsWith('expect'));
+    if (kind === '_warn' || kind === '_info') expectations.push(`expect ${kind.slice(1)}`);
     const expected = body.filter((text) => !text.startsWith('expect')).map(expectedOf);
     const fails = kind === '_fail' || expectations.some((text) => text.startsWith('expect fail'));
     try {
@@ -94,7 +94,7 @@ export function runPromqlScript(text: string): ScriptResult[] {
       );
     } catch (error) {
       const message = describeError(error);
-      if (/is not supported/.test(message)) return skipped(message.replace(/^.*?: (?=\S+ is not)/, ''));
+      if (hasCode(error, 'UNIMPLEMENTED')) return skipped(message.replace(/^.*?: (?=\S+ is not)/, ''));
       if (!fails) return checked(message);
       const messages = expectations.flatMap((text) => /^expect fail msg:\s*(.*)$/.exec(text)?.[1] ?? []);
       const missing = messages.find((text) => !message.includes(text.replace(/^"(.*)"$/, '$1')));
@@ -127,7 +127,12 @@ function compare(
   );
   const keys = (list: readonly Expected[] = []) => list.map(({ labels }) => labelKey(labels));
   const text = (list: readonly Expected[] = []) =>
-    list.map(({ labels, values }) => `${labelsText(labels)} ${values.join(' ')}`).join('; ') || 'nothing';
+    list
+      .map(
+        ({ labels, values }) =>
+          `${labelsText(labels)} ${values.map((one) => (typeof one === 'number' ? one : JSON.stringify(one))).join(' ')}`,
+      )
+      .join('; ') || 'nothing';
   const fail = `expected ${text(required)}, got ${text(actual)}`;
   if (actual?.length !== required?.length) return fail;
   if (isOrdered && keys(actual).join() !== keys(required).join()) return fail;
@@ -139,8 +144,10 @@ function compare(
   return '';
 }
 
-function isClose(a: number | null, b: number | null): boolean {
+function isClose(a: Value | null, b: Value | null): boolean {
   if (a === null || b === null) return a === b;
+  if (typeof a !== 'number' || typeof b !== 'number')
+    return typeof a !== 'number' && typeof b !== 'number' && isCloseHistogram(a, b, isClose);
   if (Object.is(a, b) || a === b) return true;
   const size = Math.abs(a) + Math.abs(b);
   return a === 0 || b === 0 || size < 2 ** -1022
@@ -156,15 +163,15 @@ function toExpected(value: QueryValue, timing: readonly number[] | null): Expect
     case 'string':
       return [];
     case 'matrix':
-      return value.series.map(({ labels, times, values }) => {
-        const placed: (number | null)[] = [];
-        times.forEach((time, at) => (placed[Math.round((time - start) / every)] = values[at] ?? 0));
-        return { labels, values: Array.from(placed, (sample) => sample ?? null) };
+      return value.series.map((one) => {
+        const placed: (Value | null)[] = [];
+        one.times.forEach((time, at) => (placed[Math.round((time - start) / every)] = valueAt(one, at)));
+        return { labels: one.labels, values: Array.from(placed, (sample) => sample ?? null) };
       });
     default:
-      return value.series.map(({ labels, values, has }) => ({
-        labels,
-        values: Array.from(values, (sample, at) => (has[at] === 1 ? sample : null)),
+      return value.series.map((one) => ({
+        labels: one.labels,
+        values: Array.from(one.has, (has, at) => (has === 1 ? valueAt(one, at) : null)),
       }));
   }
 }
@@ -176,16 +183,21 @@ function expectedOf(text: string): Expected {
 }
 
 /** Among the values, 'none' means no sample at that step (`_`), and null is a stale marker. */
-function seriesOf(text: string): { labels: Labels; values: (number | null | 'none')[]; isNative: boolean } {
+function seriesOf(text: string): { labels: Labels; values: (Value | null | 'none')[] } {
   const [, name = ''] =
-    /^((?:[\w:]+)?(?:\s*\{(?!\{)(?:[^"'}]|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')*\})?)/.exec(text) ?? [];
+    /^((?:[\p{L}\w:.]+)?(?:\s*\{(?!\{)(?:[^"'}]|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')*\})?)/u.exec(text) ?? [];
   const matchers = name === '' || /^\{\s*\}$/.test(name) ? [] : matchersOf(name);
   const rest = text.slice(name.length).trim();
   const labels = Object.fromEntries(
     matchers.filter(({ value }) => value !== '').map(({ label, value }) => [label, value]),
   );
-  if (rest.includes('{{')) return { labels, values: [], isNative: true };
-  return { labels, values: rest === '' ? [] : rest.split(/\s+/).flatMap(expand), isNative: false };
+  const words = rest.match(/(?:\{\{.*?\}\}|\S)+/g) ?? [];
+  return {
+    labels,
+    values: words.flatMap<Value | null | 'none'>((word) =>
+      word.startsWith('{{') ? expandHistograms(word) : expand(word),
+    ),
+  };
 }
 
 function matchersOf(name: string) {

@@ -1,4 +1,8 @@
-// Series in memory, for queries without brokers.
+// Series in memory, for queries without brokers. A native histogram is kept in parts, as a broker stores it.
+import { joinSamples } from '../../src/core/data/histograms/join-series.ts';
+import type { NativeHistogram } from '../../src/core/data/histograms/native-histogram.ts';
+import { PART_LABEL, splitHistogram } from '../../src/core/data/histograms/parts.ts';
+import { cached } from '../../src/core/base/cached.ts';
 import {
   type Evaluation,
   evaluate,
@@ -16,7 +20,7 @@ import { finish } from '../../src/core/base/work.ts';
 export interface StoredSample {
   readonly time: number;
   /** Null: the series ends here. */
-  readonly value: number | null;
+  readonly value: number | NativeHistogram | null;
 }
 
 export function createPromqlStore() {
@@ -63,13 +67,30 @@ export function createPromqlStore() {
 }
 
 function toSamples(samples: readonly StoredSample[]): Samples {
-  const real = samples.filter(({ value }) => value !== null);
-  return {
-    times: Float64Array.from(real, ({ time }) => time),
-    values: Float64Array.from(real, ({ value }) => value ?? 0),
-    ends: Float64Array.from(
-      samples.filter(({ value }) => value === null),
-      ({ time }) => time,
-    ),
-  };
+  const numbers: Point[] = [];
+  const parts = new Map<string, Point[]>();
+  for (const { time, value } of samples)
+    if (typeof value === 'number') numbers.push({ time, value });
+    else if (value !== null) {
+      const { names, values } = splitHistogram(value);
+      names.forEach((name, at) => cached(parts, name, () => []).push({ time, value: values[at] ?? 0 }));
+    }
+  const ends = Float64Array.from(
+    samples.filter(({ value }) => value === null),
+    ({ time }) => time,
+  );
+  const ofNumbers = { ends, ...columnsOf(numbers) };
+  if (parts.size === 0) return ofNumbers;
+  const stored = Array.from(parts, ([name, points]) => ({ labels: { [PART_LABEL]: name }, ...columnsOf(points) }));
+  return finish(joinSamples({ labels: {}, numbers: { labels: {}, ...ofNumbers }, parts: stored }));
 }
+
+interface Point {
+  readonly time: number;
+  readonly value: number;
+}
+
+const columnsOf = (points: readonly Point[]): Samples => ({
+  times: Float64Array.from(points, ({ time }) => time),
+  values: Float64Array.from(points, ({ value }) => value),
+});

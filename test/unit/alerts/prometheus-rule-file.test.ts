@@ -63,13 +63,10 @@ test('each problem is reported with its line number', () => {
 
 test('what Prometheus loads, but cannot work here, is a warning with its line', () => {
   const { warnings, imported } = valid(
-    FILE.replace('avg(load)', '"up[5m]"').replace('up == 0', 'histogram_avg(a)').replace('humanize', 'toTime'),
+    FILE.replace('avg(load)', '"up[5m]"').replace('up == 0', 'info(a)').replace('humanize', 'toTime'),
   );
   assert.is(imported.length, 4);
-  assert.match(
-    warnings[0] ?? '',
-    /^rules.yml:6: HostDown: the rule cannot be evaluated: histogram_avg is not supported/,
-  );
+  assert.match(warnings[0] ?? '', /^rules.yml:6: HostDown: the rule cannot be evaluated: info is not supported/);
   assert.equal(warnings.slice(1), [
     'rules.yml:11: DiskFull: the template of summary cannot be filled in: toTime is not supported',
     'rules.yml:13: load:avg: the rule cannot be evaluated: the query gives a matrix; a rule needs one value for each series',

@@ -36,11 +36,11 @@ const test = suite('PromQL');
 const OWN = fileURLToPath(new URL('test/promql/', packageRoot));
 const PROMETHEUS = process.env['PROMQL_TESTDATA'];
 
-/** The parts of Prometheus's tests that are left out, in addition to native histograms. */
+/** The cases of Prometheus's tests that are expected to fail. */
 const LEFT_OUT: readonly (readonly [file: string, query: RegExp, why: string])[] = [
-  ['start_timestamps.test', /./, 'counters have no start timestamps'],
-  ['type_and_unit.test', /./, 'the labels __type__ and __unit__ are experimental, and vedette does not write them'],
-  ['functions.test', /^m(?:in|ax)_of/, 'the grammar does not know these functions yet'],
+  ['start_timestamps.test', /./, 'start timestamps are experimental, and vedette does not store them'],
+  ['name_label_dropping.test', /^(?:label_|sum)/, 'keeping names until the end of a query is experimental'],
+  ['histograms.test', /nonmonotonic_bucket\)$/, 'the info about repaired buckets has fewer details'],
 ];
 const isLeftOut = (file: string, query: string): boolean =>
   LEFT_OUT.some(([name, pattern]) => name === file && pattern.test(query));
@@ -62,6 +62,7 @@ test('a formatted query means the same', () => {
     ['a*on(b)group_left(c)d >bool 1', 'a * on (b) group_left (c) d > bool 1'],
     ['-x^2 and ignoring(y) z@end()', '-x ^ 2 and ignoring (y) z @ end()'],
     ['topk(3,max_over_time(x[1h:5m]))', 'topk(3, max_over_time(x[1h:5m]))'],
+    ['rate(x[5m] offset 1m smoothed)</0.5', 'rate(x[5m] smoothed offset 1m) </ 0.5'],
     ['{"my.metric", __name__!="x"}', '{__name__="my.metric",__name__!="x"}'],
   ] as const;
   for (const [written, expected] of table) {
@@ -75,7 +76,7 @@ test('`offset` and `@` change the order of no operators', () => {
     if (expr.type === 'binary') return `(${shape(expr.left)} ${expr.op} ${shape(expr.right)})`;
     return expr.type === 'unary' ? `(-${shape(expr.expr)})` : 'x';
   };
-  const operators = ['or', 'and', 'unless', '>', '+', '-', '*', 'atan2', '^'];
+  const operators = ['or', 'and', 'unless', '>', '>/', '+', '-', '*', 'atan2', '^'];
   const queries = operators.flatMap((first) =>
     operators.flatMap((second) => [
       `a ${first} b§ ${second} c`,

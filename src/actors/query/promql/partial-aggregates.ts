@@ -1,11 +1,18 @@
 // Aggregates the series of a selection while they are read, so that `count({job="node"})` holds one series and not all. The evaluator then
 // aggregates the parts of all brokers (core/data/promql/aggregate.ts).
+//
+// Numbers, exponential histograms and those with custom buckets are parts of their own. Only the evaluator sees whether a group mixes them.
 import { cached } from '../../../core/base/cached.ts';
 import type { HostId } from '../../../core/base/ids.ts';
+import { emptyHistogram } from '../../../core/data/histograms/arithmetic.ts';
+import { isCustom } from '../../../core/data/histograms/layout.ts';
 import { instanceOf } from '../../../core/data/prometheus/series.ts';
 import { ACCUMULATORS, type Accumulator } from '../../../core/data/promql/accumulators.ts';
-import { type Grouping, keptLabels } from '../../../core/data/promql/aggregate.ts';
+import { addsHistograms, type Grouping, keptLabels, takesAnyValue } from '../../../core/data/promql/aggregate.ts';
 import type { SelectedSeries } from '../../../core/data/promql/evaluate.ts';
+import { StepSums } from '../../../core/data/promql/native/aggregates.ts';
+import type { Note } from '../../../core/data/promql/native/notes.ts';
+import { withoutHistograms } from '../../../core/data/promql/native/values.ts';
 import { filterLabels, labelKey, type Labels } from '../../../core/data/promql/samples.ts';
 import type { Selected } from '../../../core/data/promql/select.ts';
 import { mapped, type Work } from '../../../core/base/work.ts';
@@ -20,6 +27,8 @@ interface Group {
   readonly labels: Labels;
   readonly accumulator: Accumulator | undefined;
   readonly counts: Float64Array;
+  /** Of the exponential histograms, and of the others. */
+  readonly sums: (StepSums | undefined)[];
 }
 
 /** @param create gets the labels of a new group. */
@@ -43,16 +52,54 @@ export function createGroups<T>(grouping: Grouping, create: (labels: Labels) => 
   return { groups, groupOf };
 }
 
-export function createPartialAggregates(grouping: Grouping, steps: number): PartialAggregates {
+const NO_OBSERVATIONS = emptyHistogram({ schema: 0, zeroThreshold: 0, bounds: [] });
+
+/** Returns by how much the sums grow. */
+function addToSums({ sums }: Group, op: string, { histograms = [] }: Selected): number {
+  let size = 0;
+  for (let step = 0; step < histograms.length; step++) {
+    // `min` and `max` only need to learn that they leave histograms out.
+    const histogram = histograms[step] && (addsHistograms(op) ? histograms[step] : NO_OBSERVATIONS);
+    if (histogram === undefined) continue;
+    const own = (sums[Number(isCustom(histogram))] ??= new StepSums(histograms.length, op === 'avg'));
+    size += own.add(step, histogram);
+  }
+  return size;
+}
+
+function* histogramParts(groups: readonly Group[], op: string): Work<SelectedSeries[]> {
+  const parts: SelectedSeries[] = [];
+  for (const { labels, sums } of groups)
+    for (const own of sums) {
+      if (own === undefined) continue;
+      const notes = new Set<Note>();
+      const part = yield* own.result(notes);
+      parts.push({ labels, notes: [...notes], ...part, ...(op === 'avg' && { counts: own.counts() }) });
+    }
+  return parts;
+}
+
+/** @param hold is called with the memory that native histograms take in addition (`histogramSize`). */
+export function createPartialAggregates(
+  grouping: Grouping,
+  steps: number,
+  hold: (size: number) => void,
+): PartialAggregates {
+  const { op } = grouping;
   const { groups, groupOf } = createGroups<Group>(grouping, (labels) => ({
     labels,
-    accumulator: ACCUMULATORS[grouping.op]?.(steps, new Float64Array(0)),
+    accumulator: ACCUMULATORS[op]?.(steps, new Float64Array(0)),
     counts: new Float64Array(steps),
+    sums: [],
   }));
   return {
-    add(host, labels, { values, has }) {
+    add(host, labels, selected) {
       const before = groups.length;
-      const { accumulator, counts } = groupOf(host, labels);
+      const group = groupOf(host, labels);
+      const { accumulator, counts } = group;
+      const isNative = selected.histograms !== undefined && !takesAnyValue(op);
+      if (isNative) hold(addToSums(group, op, selected));
+      const { values, has } = isNative ? withoutHistograms({ labels, ...selected }) : selected;
       for (let step = has.indexOf(1), last = has.lastIndexOf(1); step <= last; step++) {
         if (has[step] !== 1) continue;
         counts[step] = (counts[step] ?? 0) + 1;
@@ -60,8 +107,8 @@ export function createPartialAggregates(grouping: Grouping, steps: number): Part
       }
       return groups.length > before;
     },
-    series: () =>
-      mapped(groups, 50 + 5 * steps, ({ labels, accumulator, counts }) => {
+    *series() {
+      const numbers: SelectedSeries[] = yield* mapped(groups, 50 + 5 * steps, ({ labels, accumulator, counts }) => {
         const values = new Float64Array(steps);
         const has = new Uint8Array(steps);
         for (let step = 0; step < steps; step++) {
@@ -69,9 +116,9 @@ export function createPartialAggregates(grouping: Grouping, steps: number): Part
           values[step] = accumulator?.result(step) ?? 0;
           has[step] = 1;
         }
-        return grouping.op === 'count' || grouping.op === 'avg'
-          ? { labels, values, has, counts }
-          : { labels, values, has };
-      }),
+        return op === 'count' || op === 'avg' ? { labels, values, has, counts } : { labels, values, has };
+      });
+      return numbers.concat(yield* histogramParts(groups, op));
+    },
   };
 }

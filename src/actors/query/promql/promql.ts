@@ -144,8 +144,10 @@ export function createPromql(ports: PromqlPorts): Promql {
     hostsOf: ({ matchers }) => hostsOf(matchers),
     startOf: (selection) => spanOf(selection).fromMs,
     read: stepCache.read,
-    ask: async (client, shardRequest, options) =>
-      runWork(decodeFound(await client.select(encodeSelection(shardRequest), options)), clock, options.signal),
+    async ask(client, asked, options) {
+      const answer = await client.select(encodeSelection(asked), options);
+      return runWork(decodeFound(answer, asked.request.fn), clock, options.signal);
+    },
   });
   const parse = createQueryParser();
   const evaluateOwn: Promql['evaluate'] = (text, range, warnings, parsed) =>

@@ -13,7 +13,15 @@ import type { FoundSeries } from '../../../core/data/promql/codec.ts';
 import type { SelectedSeries } from '../../../core/data/promql/evaluate.ts';
 import { joinSteps, keyedSeries } from '../../../core/data/promql/join-steps.ts';
 import { selectWindows, windowsOf } from '../../../core/data/promql/windows/reduced-windows.ts';
-import { type Labels, type Samples, timeOf } from '../../../core/data/promql/samples.ts';
+import { hasFigure } from '../../../core/data/promql/native/figures.ts';
+import type { Note } from '../../../core/data/promql/native/notes.ts';
+import {
+  checkHistograms,
+  histogramsSize,
+  type Labels,
+  type Samples,
+  timeOf,
+} from '../../../core/data/promql/samples.ts';
 import { isInstant, noValues, type Selected, type Selection, windowsFit } from '../../../core/data/promql/select.ts';
 import { endsFollowFromWindows, endsOf } from '../../../core/data/promql/staleness.ts';
 import type { Work } from '../../../core/base/work.ts';
@@ -41,7 +49,6 @@ export interface ReadShardsPorts {
 export interface ShardsResult extends FoundSeries {
   /** True if the selection may be reused, and each of its steps follows from the stored samples in its own window. */
   readonly mayKeep: boolean;
-  readonly hasHistograms?: boolean;
   /** The samples that were read: of all series, and of the one that had most. */
   readonly cost: { readonly samples: number; readonly longest: number };
 }
@@ -65,7 +72,7 @@ function createReadOnce({ clock, reader }: ReadShardsPorts): ReadShards {
     const selector = await runPaced(selectSeries(selection.matchers), pace);
     const request = { shards, selection, selector, reader, pace, signal, now: clock.now() };
     if (isLabelList(selection)) return { ...(await readLabelList(request)), mayKeep: false, cost: NO_COST };
-    return (await readInParts(request)) ?? readSteps(request);
+    return (await readInParts(request)) ?? (await readSteps(request)) ?? readWithHistograms(request);
   };
 }
 
@@ -84,11 +91,10 @@ async function readInParts(request: HostSeriesRequest): Promise<ShardsResult | n
   const laterSteps = { startMs: timeOf(steps, count), stepMs: steps.stepMs, count: steps.count - count };
   const newer = await readSteps({ ...request, selection: { ...selection, steps: laterSteps, mayReuse: true } });
   // The parts can be joined only if each newer step depends on nothing but the samples in its own window.
-  if (!newer.mayKeep) return null;
+  if (newer?.mayKeep !== true) return null;
   const older = await readSteps({ ...request, selection: { ...selection, steps: { ...steps, count } } }, true);
   // If the files lack samples that memory still has, a read of the whole range gives a more complete answer.
-  if ((older.missingThroughMs ?? afterMs) > afterMs) return null;
-  if (older.hasHistograms === true) return null;
+  if (older === null || (older.missingThroughMs ?? afterMs) > afterMs) return null;
   const kept = await runPaced(keyedSeries(older.series), pace);
   const added = await runPaced(keyedSeries(newer.series), pace);
   if (kept === null || added === null) return null;
@@ -98,7 +104,8 @@ async function readInParts(request: HostSeriesRequest): Promise<ShardsResult | n
   return { ...older, series: [...joined.values()], cost };
 }
 
-async function readSteps(request: HostSeriesRequest, prefersFiles = false): Promise<ShardsResult> {
+/** Gives up with null when the first native histogram turns up, because a series that was added already may have histograms at other times. */
+async function readSteps(request: HostSeriesRequest, prefersFiles = false): Promise<ShardsResult | null> {
   const { shards, selection, selector, reader, pace, signal } = request;
   const results = createResults(selection, lastRowsOf(reader, shards));
   function* addAll(batch: readonly (HostSeries | HostSamples | HostWindows)[]): Work<void> {
@@ -112,7 +119,7 @@ async function readSteps(request: HostSeriesRequest, prefersFiles = false): Prom
     ? await reader.series(shards, { selector, signal, ...rangeOf(selection) }, pace)
     : await reader.windows(shards, { reduced: windowsOf(selection), ...query }, pace);
   for await (const batch of read.batches) {
-    if (batch.some((series) => partOf(series) !== undefined)) return readWithHistograms(request);
+    if (batch.some((series) => partOf(series) !== undefined)) return null;
     await runPaced(addAll(batch), pace);
   }
   const missingThroughMs = read.missingThroughMs();
@@ -122,10 +129,14 @@ async function readSteps(request: HostSeriesRequest, prefersFiles = false): Prom
   return { series: await runPaced(results.series(), pace), missingThroughMs, isThinned, mayKeep, cost: results.cost };
 }
 
-/** Begins anew when the first histogram turns up, because a series that was added already may have histograms at other times. */
 async function readWithHistograms(request: HostSeriesRequest): Promise<ShardsResult> {
   const { shards, selection, selector, reader, pace, signal } = request;
-  const results = createResults({ ...selection, grouping: undefined }, lastRowsOf(reader, shards));
+  // Only numbers have ranks.
+  const mayGroup = selection.grouping?.k === undefined || hasFigure(selection.fn);
+  const results = createResults(
+    mayGroup ? selection : { ...selection, grouping: undefined },
+    lastRowsOf(reader, shards),
+  );
   const ofHosts = await addHostSeries(request, results);
   const read: SeriesSet<HostSeries> & Partial<Pick<SampleSet, 'isEstimate'>> = results.listsOnly
     ? await reader.series(shards, { selector, signal, ...rangeOf(selection) }, pace)
@@ -138,7 +149,6 @@ async function readWithHistograms(request: HostSeriesRequest): Promise<ShardsRes
     missingThroughMs: read.missingThroughMs(),
     isThinned,
     mayKeep: false,
-    hasHistograms: true,
     cost: results.cost,
   };
 }
@@ -173,11 +183,11 @@ function lastRowsOf(reader: Reader, shards: readonly ReadableShard[]): (host: Ho
   };
 }
 
-function groupsOf({ grouping, steps }: Selection): PartialAggregates | null {
+function groupsOf({ grouping, steps }: Selection, holdHistograms: (size: number) => void): PartialAggregates | null {
   if (grouping === undefined) return null;
   const { k } = grouping;
   return k === undefined
-    ? createPartialAggregates(grouping, steps.count)
+    ? createPartialAggregates(grouping, steps.count, holdHistograms)
     : createPartialRanks(grouping, k, steps.count);
 }
 
@@ -191,14 +201,18 @@ interface CollectedResults extends Results, Pick<ShardsResult, 'cost'> {
 function createResults(selection: Selection, lastRowTime: (host: HostId) => Millis): CollectedResults {
   const found: SelectedSeries[] = [];
   const { fn, steps } = selection;
-  const groups = groupsOf(selection);
+  let histogramValues = 0;
+  const holdHistograms = (size: number) => checkHistograms((histogramValues += size));
+  const groups = groupsOf(selection, holdHistograms);
+  const noted = new Set<Note>();
   const { startMs } = rangeOf(selection);
-  let [series, values] = [0, 0];
+  let series = 0;
+  let values = 0;
+  let waiting = 0;
   /** A group copies the values of a series, so all series are computed in the same arrays. */
   let scratch: Selected | undefined;
   const cost = { ...NO_COST };
   let mayKeep = selection.mayReuse === true;
-  const { seriesMax, samplesMax, valuesMax } = limits.promql;
   const into = () => (groups === null ? undefined : (scratch ??= noValues(steps)));
 
   function countSamples(count: number): void {
@@ -208,36 +222,39 @@ function createResults(selection: Selection, lastRowTime: (host: HostId) => Mill
 
   function addSelected(host: HostId, labels: Labels, selected: Selected | null): void {
     if (selected === null) return;
-    if (groups === null) found.push({ labels: { ...labels, ...instanceOf(host) }, ...selected });
-    else if (!groups.add(host, labels, selected)) return;
+    if (groups === null) {
+      found.push({ labels: { ...labels, ...instanceOf(host) }, ...selected });
+      holdHistograms(histogramsSize(selected));
+    } else {
+      // A group has lost the name of the metric. So the first series with a note is sent, too, without its values.
+      const notes = selected.notes?.filter((note) => !noted.has(note) && noted.add(note));
+      if (notes?.length) found.push({ labels, notes, ...noValues(steps) });
+      if (!groups.add(host, labels, selected)) return;
+    }
     series++;
     values += steps.count;
   }
 
-  function checkLimits(): void {
-    if (series > seriesMax)
-      throw tooMuch(selection, `more than ${seriesMax} series`, 'add matchers, such as instance="…"');
-    if (cost.samples > samplesMax)
-      throw tooMuch(selection, `more than ${samplesMax} samples`, 'add matchers, or query a shorter time');
-    if (values > valuesMax)
-      throw tooMuch(
-        selection,
-        `more than ${valuesMax} values (series × steps)`,
-        'add matchers, or use a longer step',
-        'step',
-      );
-  }
+  const checkLimits = () => checkSize(selection, series, cost.samples, values);
 
   return {
     listsOnly: selection.fn === 'series',
     cost,
     mayKeep: () => mayKeep,
     hold(samples) {
+      const { hostPartSamplesMax } = limits.promql;
       cost.samples += samples;
+      waiting += samples;
+      if (waiting > hostPartSamplesMax)
+        throw tooMuch(
+          selection,
+          `more than ${hostPartSamplesMax} samples of one host, where each bucket of a histogram counts`,
+          SHORTER,
+        );
       checkLimits();
     },
     *series() {
-      return groups === null ? found : yield* groups.series();
+      return groups === null ? found : found.concat(yield* groups.series());
     },
     addWindows({ host, labels, windows, samples }) {
       countSamples(samples);
@@ -246,6 +263,7 @@ function createResults(selection: Selection, lastRowTime: (host: HostId) => Mill
       return 100 + 5 * steps.count;
     },
     *add(host, labels, all) {
+      waiting = 0;
       countSamples(all.times.length);
       if (hasSteps(selection)) {
         const withEnds =
@@ -253,24 +271,38 @@ function createResults(selection: Selection, lastRowTime: (host: HostId) => Mill
         if (withEnds !== all) mayKeep &&= endsFollowFromWindows(all.times, selection, GUESS_LEAD_MS);
         addSelected(host, labels, yield* selectSummarized(withEnds, selection, into()));
       } else {
-        const first = fn === 'series' ? all.times.length : firstAtLeast(all.times, startMs);
-        // Copies, because the arrays of a whole slice would stay in memory otherwise.
-        const [times, numbers] = [all.times.slice(first), all.values.slice(first)];
-        const has = new Uint8Array(times.length).fill(1);
-        const histograms = all.histograms?.slice(first);
-        series = found.push({
-          labels: { ...labels, ...instanceOf(host) },
-          values: numbers,
-          times,
-          has,
-          ...(histograms && { histograms }),
-        });
-        values += times.length;
-        yield 100 + times.length;
+        const one = samplesFrom(all, fn === 'series' ? all.times.length : firstAtLeast(all.times, startMs));
+        series = found.push({ labels: { ...labels, ...instanceOf(host) }, ...one });
+        values += one.values.length;
+        holdHistograms(histogramsSize(one));
+        yield 100 + one.values.length;
       }
       checkLimits();
     },
   };
+}
+
+/** Copies, because the arrays of a whole slice would stay in memory otherwise. */
+function samplesFrom(all: Samples, first: number): Omit<SelectedSeries, 'labels'> {
+  const times = all.times.slice(first);
+  const samples = { times, values: all.values.slice(first), has: new Uint8Array(times.length).fill(1) };
+  return all.histograms === undefined ? samples : { histograms: all.histograms.slice(first), ...samples };
+}
+
+const SHORTER = 'add matchers, or query a shorter time';
+
+function checkSize(selection: Selection, series: number, samples: number, values: number): void {
+  const { seriesMax, samplesMax, valuesMax } = limits.promql;
+  if (series > seriesMax)
+    throw tooMuch(selection, `more than ${seriesMax} series`, 'add matchers, such as instance="…"');
+  if (samples > samplesMax) throw tooMuch(selection, `more than ${samplesMax} samples`, SHORTER);
+  if (values > valuesMax)
+    throw tooMuch(
+      selection,
+      `more than ${valuesMax} values (series × steps)`,
+      'add matchers, or use a longer step',
+      'step',
+    );
 }
 
 const NOTHING: Pick<Samples, 'times' | 'values'> = { times: new Float64Array(0), values: new Float64Array(0) };

@@ -93,13 +93,13 @@ function detailOf(selection: Selection, leadMs: Millis): Detail {
     rollups: isUncut ? 'uncut' : 'expired',
     // Skipping a few minutes costs more than it saves.
     needed: shareOf(needed) < 1 / 2 ? needed : minutesAt([startMs - leadMs], endMs - startMs + leadMs),
-    keep: keep ?? (fn === 'rate' || fn === 'increase' ? 'counter' : 'last'),
+    keep: keep ?? (/^(?:rate|increase)\b/.test(fn) ? 'counter' : 'last'),
     cuts,
     intervalMs: intervalOf(selection),
   };
 }
 
-/** Like `selectSteps`, for samples that may be summaries. It need not use `into`. */
+/** Like `selectSteps`, for samples that may be summaries. Native histograms never are. */
 export function* selectSummarized(
   samples: SummarizedSamples,
   selection: Selection,

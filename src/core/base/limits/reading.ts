@@ -195,6 +195,15 @@ export const promql = {
   /** Values (series × steps) of one selector, `count_values` or operator, and of all parts of a query that are in memory at once. */
   valuesMax: 4_000_000,
   heldValuesMax: 16_000_000,
+  /**
+   * The native histograms that one selector gives on one broker, in values: 24 for each histogram, and 2 for each used bucket. They also
+   * count toward `heldValuesMax`, and fit into one gRPC message.
+   */
+  histogramValuesMax: 10_000_000,
+  /** Samples of the parts of one host's native histograms that one selector may read. They are in memory together, and take 500 MB. */
+  hostPartSamplesMax: 32_000_000,
+  /** Different warnings and infos about the parts of one query. Further ones are left out. */
+  notesMax: 100,
   /** Characters in all labels of a series to which the query adds one. */
   labelsLengthMax: 8 * KIB,
   /** Values in one answer. They take about 25 MB. */

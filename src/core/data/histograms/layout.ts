@@ -37,7 +37,7 @@ export function commonLayout(a: NativeHistogram, b: NativeHistogram): Layout | n
 }
 
 /** The lowest zero threshold from `least` on that divides none of the histogram's used buckets. */
-export function thresholdFrom(histogram: NativeHistogram, least: number): number {
+function thresholdFrom(histogram: NativeHistogram, least: number): number {
   if (least === histogram.zeroThreshold) return least;
   for (const { indexes, counts } of [histogram.positive, histogram.negative]) {
     const at = indexes.findIndex((index) => endOfBucket(histogram, index) > least);

@@ -61,20 +61,58 @@ export function splitHistogram(histogram: NativeHistogram): Parts {
   return { names, values };
 }
 
+/** Collects a list for each sample of a series. Most lists of indexes and bounds equal the one before, and are then shared. */
+class SharedLists {
+  readonly #numbers: number[] = [];
+  #last: readonly number[] = [];
+  length = 0;
+
+  push(number: number): void {
+    this.#numbers[this.length++] = number;
+  }
+
+  /** Returns the list, and begins the next one. */
+  take(): readonly number[] {
+    const { length } = this;
+    let isSame = length === this.#last.length;
+    for (let at = 0; isSame && at < length; at++) isSame = this.#numbers[at] === this.#last[at];
+    if (!isSame) this.#last = this.#numbers.slice(0, length);
+    this.length = 0;
+    return this.#last;
+  }
+}
+
+class Side {
+  readonly #indexes = new SharedLists();
+  readonly #counts = new SharedLists();
+
+  add(index: number, count: number): void {
+    if (count === 0) return;
+    this.#indexes.push(index);
+    this.#counts.push(count);
+  }
+
+  take(): Buckets {
+    return this.#counts.length === 0 ? NO_BUCKETS : { indexes: this.#indexes.take(), counts: this.#counts.take() };
+  }
+}
+
 /** Puts histograms together from the parts with these names. It reads the names once for all samples of a series. */
 export class PartJoiner {
-  /** The positions of the parts among the names, in the order of their indexes or bounds. */
-  readonly #order: readonly number[];
-  /** For each name, the first character, or `S` for `shape`. */
-  readonly #kinds: readonly string[];
-  /** For each name, its index, bound or threshold. */
-  readonly #numbers: readonly number[];
+  /** In the order of their indexes or bounds. `kind` is the first character of the name, or `S` for `shape`. */
+  readonly #parts: readonly { readonly position: number; readonly kind: string; readonly number: number }[];
+  readonly #positive = new Side();
+  readonly #negative = new Side();
+  readonly #bounds = new SharedLists();
 
   constructor(names: readonly string[]) {
-    const numbers = names.map((name) => (name.includes(':') ? Number(name.slice(name.lastIndexOf(':') + 1)) : 0));
-    this.#numbers = numbers;
-    this.#kinds = names.map((name) => (name === 'shape' ? 'S' : name.charAt(0)));
-    this.#order = [...names.keys()].sort((a, b) => Math.sign((numbers[a] ?? 0) - (numbers[b] ?? 0)) || 0);
+    this.#parts = names
+      .map((name, position) => ({
+        position,
+        kind: name === 'shape' ? 'S' : name.charAt(0),
+        number: name.includes(':') ? Number(name.slice(name.lastIndexOf(':') + 1)) : 0,
+      }))
+      .sort((a, b) => Math.sign(a.number - b.number) || 0);
   }
 
   /**
@@ -82,41 +120,40 @@ export class PartJoiner {
    * @returns null if the parts are not those of one whole histogram.
    */
   join(valueAt: (position: number) => number | undefined): NativeHistogram | null {
-    const positive = { indexes: [] as number[], counts: [] as number[] };
-    const negative = { indexes: [] as number[], counts: [] as number[] };
-    const bounds: number[] = [];
-    const single: Record<string, number> = { S: 0, c: 0, s: 0, z: 0 };
+    let shape = 0;
+    let count = 0;
+    let sum = 0;
     let zeroThreshold = 0;
+    let zeroCount = 0;
     let found = 0;
-    for (const position of this.#order) {
+    for (const { position, kind, number } of this.#parts) {
       const value = valueAt(position);
       if (value === undefined) continue;
       found++;
-      const kind = this.#kinds[position] ?? '';
-      const number = this.#numbers[position] ?? 0;
-      if (kind === '+' || kind === '-' || kind === 'l') {
-        const side = kind === '-' ? negative : positive;
-        if (value !== 0) {
-          side.indexes.push(kind === 'l' ? bounds.length : number);
-          side.counts.push(value);
-        }
-        if (kind === 'l' && number !== Number.POSITIVE_INFINITY) bounds.push(number);
-      } else single[kind] = value;
-      if (kind === 'z') zeroThreshold = number;
+      if (kind === '+') this.#positive.add(number, value);
+      else if (kind === '-') this.#negative.add(number, value);
+      else if (kind === 'l') {
+        this.#positive.add(this.#bounds.length, value);
+        if (number !== Number.POSITIVE_INFINITY) this.#bounds.push(number);
+      } else if (kind === 'z') {
+        zeroThreshold = number;
+        zeroCount = value;
+      } else if (kind === 'c') count = value;
+      else if (kind === 's') sum = value;
+      else if (kind === 'S') shape = value;
     }
-    const { S: shape = 0, c: count = 0, s: sum = 0, z: zeroCount = 0 } = single;
     const partsAndHint = Math.floor(shape / SCHEMAS);
-    if (found === 0 || found !== Math.floor(partsAndHint / RESET_HINTS.length)) return null;
-    return {
+    const histogram = {
       schema: (shape % SCHEMAS) - SCHEMAS / 2,
       count,
       sum,
       zeroThreshold,
       zeroCount,
-      positive,
-      negative: negative.counts.length === 0 ? NO_BUCKETS : negative,
-      bounds,
+      positive: this.#positive.take(),
+      negative: this.#negative.take(),
+      bounds: this.#bounds.take(),
       resetHint: RESET_HINTS[partsAndHint % RESET_HINTS.length] ?? 'unknown',
     };
+    return found > 0 && found === Math.floor(partsAndHint / RESET_HINTS.length) ? histogram : null;
   }
 }

@@ -180,5 +180,7 @@ export function quantileOf(quantile: number, values: Float64Array): number {
   const lower = Math.max(0, Math.floor(rank));
   const upper = Math.min(values.length - 1, lower + 1);
   const weight = rank - Math.floor(rank);
+  // The formula would give NaN beside an infinite value, and lose digits between equal ones.
+  if (weight === 0 || Object.is(at(lower), at(upper))) return at(lower);
   return at(lower) * (1 - weight) + at(upper) * weight;
 }

@@ -4,17 +4,24 @@ import { invalidArgument } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { each, mapped, sorted, type Work } from '../../base/work.ts';
 import { numberText } from './literals.ts';
+import { withHistogramSums } from './native/aggregates.ts';
+import { histogramText } from './native/figures.ts';
+import { type Note, tellNotes } from './native/notes.ts';
+import { hasHistograms, withoutHistograms } from './native/values.ts';
 import {
   checkResultSize,
   filterLabels,
+  histogramSize,
   labelKey,
   type Labels,
   labelUnits,
+  METADATA_LABELS,
   setLabel,
   type StepSeries,
   stepUnits,
 } from './samples.ts';
 import type { Aggregation } from './syntax.ts';
+import type { AddWarning } from './warnings.ts';
 
 /** Aggregations that keep some series of each group instead of combining them. */
 export const SELECTING: ReadonlySet<string> = new Set(['topk', 'bottomk', 'limitk']);
@@ -35,6 +42,12 @@ const IN_PARTS: ReadonlySet<string> = new Set(['sum', 'min', 'max', 'group', 'co
 /** Aggregations whose result for a single series is that series. */
 const KEEPS_ONE: ReadonlySet<string> = new Set(['sum', 'min', 'max']);
 
+/** Aggregations that add native histograms up. */
+export const addsHistograms = (op: string): boolean => op === 'sum' || op === 'avg';
+
+/** Aggregations to which it does not matter what the values are. All others leave native histograms out, unless they add them up. */
+export const takesAnyValue = (op: string): boolean => /^(?:count|count_values|group|limitk)$/.test(op);
+
 /** The part of an aggregation that each broker can do for its own series, if there is one. @param k 0 if it is not known. */
 export function partOf({ op, without, labels }: Grouping, k: number): Grouping | undefined {
   if (IN_PARTS.has(op)) return { op, without, labels };
@@ -45,8 +58,8 @@ export function partOf({ op, without, labels }: Grouping, k: number): Grouping |
 
 /** Returns a function that tells whether a label separates groups. */
 export function keptLabels({ without, labels }: Grouping): (name: string) => boolean {
-  const names = new Set(labels);
-  return without ? (name) => name !== '__name__' && !names.has(name) : (name) => names.has(name);
+  const names = new Set(without ? [...labels, ...METADATA_LABELS] : labels);
+  return (name) => names.has(name) !== without;
 }
 
 function* groupsOf(series: readonly StepSeries[], grouping: Grouping): Work<Group[]> {
@@ -64,17 +77,20 @@ function* groupsOf(series: readonly StepSeries[], grouping: Grouping): Work<Grou
 
 /** @param numbers the parameter for each step, if it is a number. @param text the parameter of `count_values`. */
 export function* aggregate(
-  series: readonly StepSeries[],
-  grouping: Grouping,
+  all: readonly StepSeries[],
+  grouping: Aggregation,
   steps: number,
   numbers: Float64Array,
   text: string,
+  warn: AddWarning,
 ): Work<StepSeries[]> {
   const { op } = grouping;
+  const isNative = !takesAnyValue(op) && all.some(hasHistograms);
+  const ignores = isNative && !addsHistograms(op);
+  if (ignores) warn(SELECTING.has(op) ? grouping : grouping.expr, 'info', `ignored histogram in ${op} aggregation`);
+  const series = ignores ? yield* mapped(all, stepUnits, withoutHistograms) : all;
   if (SELECTING.has(op) && numbers.some(Number.isNaN)) throw invalidArgument('query', 'Parameter value is NaN');
   if (op === 'count_values') {
-    if (text === '')
-      throw invalidArgument('query', 'invalid label name "" in count_values(): name the label for the values');
     // The label for the values replaces one with the same name, so that one must not separate groups.
     const unlabelled = yield* mapped(series, labelUnits, (one) => ({ ...one, labels: setLabel(one.labels, text, '') }));
     return yield* countValues(yield* groupsOf(unlabelled, grouping), steps, text);
@@ -82,10 +98,30 @@ export function* aggregate(
   const results: StepSeries[] = [];
   for (const group of yield* groupsOf(series, grouping))
     if (SELECTING.has(op)) for (const one of yield* choose(op, group.members, numbers)) results.push(one);
-    else if ((op === 'count' || op === 'avg') && group.members.some(({ counts }) => counts !== undefined))
-      results.push(yield* accumulate('sum', yield* asTerms(op, group, steps), steps, numbers));
-    else results.push(yield* accumulate(op, group, steps, numbers));
+    else if (isNative && !ignores) results.push(yield* addUp(grouping, group, steps, warn));
+    else results.push(yield* combineNumbers(op, group, steps, numbers));
   return results;
+}
+
+function* combineNumbers(op: string, group: Group, steps: number, numbers: Float64Array): Work<StepSeries> {
+  if ((op === 'count' || op === 'avg') && group.members.some(({ counts }) => counts !== undefined))
+    return yield* accumulate('sum', yield* asTerms(op, group, steps), steps, numbers);
+  return yield* accumulate(op, group, steps, numbers);
+}
+
+/** `sum` or `avg` of a group that may have native histograms. */
+function* addUp(
+  { op, expr }: Aggregation,
+  { labels, members }: Group,
+  steps: number,
+  warn: AddWarning,
+): Work<StepSeries> {
+  const ofNumbers = { labels, members: yield* mapped(members, stepUnits, withoutHistograms) };
+  const numbers = yield* combineNumbers(op, ofNumbers, steps, new Float64Array(0));
+  const notes = new Set<Note>();
+  const result = yield* withHistogramSums(numbers, members, op === 'avg', notes);
+  tellNotes(notes, members[0]?.labels['__name__'], expr, warn);
+  return result;
 }
 
 /** Changes the parts of a group so that their sum is its count or average. A series without `counts` is a part by itself. */
@@ -164,21 +200,26 @@ function* countValues(groups: readonly Group[], steps: number, name: string): Wo
   const results: StepSeries[] = [];
   for (const { labels, members } of groups) {
     const byValue = new Map<string, StepSeries>();
-    for (const { values, has } of members)
-      yield* each(has.keys(), 50, (step) => {
-        if (has[step] !== 1) return;
-        const value = numberText(values[step] ?? 0);
-        let counted = byValue.get(value);
-        if (counted === undefined) {
-          checkResultSize('count_values', results.length + 1, steps);
-          const own = setLabel(labels, name, value);
-          counted = { labels: own, values: new Float64Array(steps), has: new Uint8Array(steps) };
-          byValue.set(value, counted);
-          results.push(counted);
-        }
-        counted.values[step] = (counted.values[step] ?? 0) + 1;
-        counted.has[step] = 1;
-      });
+    for (const { values, has, histograms } of members)
+      yield* each(
+        has.keys(),
+        (step) => (histograms?.[step] === undefined ? 50 : 100 * histogramSize(histograms[step])),
+        (step) => {
+          if (has[step] !== 1) return;
+          const histogram = histograms?.[step];
+          const value = histogram === undefined ? numberText(values[step] ?? 0) : histogramText(histogram);
+          let counted = byValue.get(value);
+          if (counted === undefined) {
+            checkResultSize('count_values', results.length + 1, steps);
+            const own = setLabel(labels, name, value);
+            counted = { labels: own, values: new Float64Array(steps), has: new Uint8Array(steps) };
+            byValue.set(value, counted);
+            results.push(counted);
+          }
+          counted.values[step] = (counted.values[step] ?? 0) + 1;
+          counted.has[step] = 1;
+        },
+      );
   }
   return results;
 }

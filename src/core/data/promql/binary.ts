@@ -4,10 +4,13 @@ import { invalidArgument } from '../../base/errors.ts';
 import { labelOf } from '../model/names.ts';
 import { each, mapped, type Work } from '../../base/work.ts';
 import { dropNames } from './label-functions.ts';
+import { isNativeOperation, operate } from './native/operators.ts';
+import { joinedValues } from './native/values.ts';
 import {
   checkHeld,
   checkResultSize,
   filterLabels,
+  histogramsSize,
   labelKey,
   type Labels,
   labelsText,
@@ -22,8 +25,9 @@ import {
   stepUnits,
   withoutMetadata,
 } from './samples.ts';
-import { type Binary, COMPARISONS, type Matching } from './syntax.ts';
+import { type Binary, COMPARISONS, type Matching, TRIMS } from './syntax.ts';
 import { withoutRepeatedInfo } from './target-info.ts';
+import type { AddWarning } from './warnings.ts';
 
 type Operator = Pick<Binary, 'op' | 'bool'>;
 
@@ -33,6 +37,17 @@ function power(base: number, exponent: number): number {
   return base ** exponent;
 }
 
+const WORD = 2 ** 32;
+
+/** Takes whole numbers from 0 to 2^53 - 1, and gives NaN for others. @param ofWords the operator for 32 bits. */
+const bitwise =
+  (ofWords: (a: number, b: number) => number) =>
+  (a: number, b: number): number =>
+    Number.isSafeInteger(a) && Number.isSafeInteger(b) && a >= 0 && b >= 0
+      ? ofWords(Math.floor(a / WORD), Math.floor(b / WORD)) * WORD + (ofWords(a % WORD, b % WORD) >>> 0)
+      : Number.NaN;
+
+/** The operators of two numbers. */
 export const OPERATORS: Readonly<Record<string, (a: number, b: number) => number | boolean>> = {
   '+': (a, b) => a + b,
   '-': (a, b) => a - b,
@@ -41,6 +56,9 @@ export const OPERATORS: Readonly<Record<string, (a: number, b: number) => number
   '%': (a, b) => a % b,
   '^': power,
   atan2: Math.atan2,
+  bitand: bitwise((a, b) => a & b),
+  bitor: bitwise((a, b) => a | b),
+  bitxor: bitwise((a, b) => a ^ b),
   '==': (a, b) => a === b,
   '!=': (a, b) => a !== b,
   '<': (a, b) => a < b,
@@ -59,15 +77,32 @@ export function scalarOperation(op: string, left: Float64Array, right: Float64Ar
 /** A comparison without `bool` keeps the names and values of the series that meet it; everything else computes new values. */
 const isFilter = ({ op, bool }: Operator): boolean => COMPARISONS.has(op) && !bool;
 
+const keepsName = (operator: Operator): boolean => isFilter(operator) || TRIMS.has(operator.op);
+
 /** @param isScalarLeft `scalar op vector` instead of `vector op scalar`. */
 export function* withScalar(
-  operator: Operator,
+  expr: Binary,
   series: readonly StepSeries[],
   scalars: Float64Array,
   isScalarLeft: boolean,
+  warn: AddWarning,
 ): Work<StepSeries[]> {
-  const compute = computeOf(operator.op);
-  const filters = isFilter(operator);
+  const compute = computeOf(expr.op);
+  const filters = isFilter(expr);
+  if (series.some((one) => isNativeOperation(expr.op, one))) {
+    const scalar = { values: scalars, has: new Uint8Array(scalars.length).fill(1) };
+    const all: StepSeries[] = [];
+    for (const one of series) {
+      const result = yield* operate(
+        { expr, compute, warn },
+        isScalarLeft ? scalar : one,
+        isScalarLeft ? one : scalar,
+        one,
+      );
+      all.push({ labels: one.labels, ...result });
+    }
+    return keepsName(expr) ? all : yield* dropNames(all);
+  }
   const results = yield* mapped(series, stepUnits, ({ labels, ...one }) => {
     const values = one.values.slice();
     const has = one.has.slice();
@@ -84,11 +119,8 @@ export function* withScalar(
 }
 
 /** Returns a function that picks the labels by which series are matched. Two series match if these are equal. */
-function matchKey({ on, labels: names }: Matching, ...sides: (readonly StepSeries[])[]): (labels: Labels) => Labels {
-  // `rate(x[5m]) / x` must match, although one side has lost its type and its unit.
-  const isIgnored = (name: string) =>
-    name === '__name__' || sides.some((side) => !side.some(({ labels }) => name in labels));
-  const set = new Set(on ? names : [...names, ...METADATA_LABELS.filter(isIgnored)]);
+function matchKey({ on, labels: names }: Matching): (labels: Labels) => Labels {
+  const set = new Set(on ? names : [...names, ...METADATA_LABELS]);
   return (labels) => filterLabels(labels, (name) => set.has(name) === on);
 }
 
@@ -139,24 +171,25 @@ function resultLabels({ on, labels, many: side, include }: Matching): (many: Lab
 
 /** An arithmetic operator or a comparison between two vectors. */
 export function* combine(
-  { op, bool, matching }: Binary,
+  expr: Binary,
   left: readonly StepSeries[],
   right: readonly StepSeries[],
+  warn: AddWarning,
 ): Work<StepSeries[]> {
+  const { op, matching } = expr;
   const compute = computeOf(op);
-  const filters = isFilter({ op, bool });
+  const filters = isFilter(expr);
+  const keepsNames = keepsName(expr);
   const isSwapped = matching.many === 'right';
   const [manySide, oneSide] = isSwapped ? [right, left] : [left, right];
-  const matchOf = matchKey(matching, left, right);
+  const matchOf = matchKey(matching);
   const oneGroups = yield* group(oneSide, matchOf);
   for (const [key, { match, series }] of oneGroups)
     if (series.length > 1) oneGroups.set(key, { match, series: yield* withoutRepeatedInfo(series, matching.include) });
   yield* checkUnique(oneGroups.values(), isSwapped ? 'left' : 'right');
   const manyGroups = yield* group(manySide, matchOf);
-  // As in Prometheus, fill_left applies to the "many" side, even with group_right.
-  const { left: fillLeft, right: fillRight } = matching.fill;
-  yield* fillGaps(manyGroups, oneGroups, fillLeft);
-  yield* fillGaps(oneGroups, manyGroups, fillRight);
+  yield* fillGaps(manyGroups, oneGroups, matching.fill[isSwapped ? 'right' : 'left']);
+  yield* fillGaps(oneGroups, manyGroups, matching.fill[isSwapped ? 'left' : 'right']);
   const results = new Map<string, StepSeries>();
   const labelsOf = resultLabels(matching);
   let size = 0;
@@ -169,7 +202,7 @@ export function* combine(
     const taken = new Uint8Array(series[0]?.has.length ?? 0);
     for (const many of series)
       for (const { one, present } of partners) {
-        const labels = labelsOf(filters ? many.labels : withoutMetadata(many.labels), one.labels);
+        const labels = labelsOf(keepsNames ? many.labels : withoutMetadata(many.labels), one.labels);
         const id = labelKey(labels);
         const result = cached(results, id, () => {
           const steps = many.has.length;
@@ -179,6 +212,20 @@ export function* combine(
           checkHeld(size);
           return created;
         });
+        if (isNativeOperation(op, many, one)) {
+          const added = yield* operate({ expr, compute, warn }, isSwapped ? one : many, isSwapped ? many : one);
+          for (const step of present) {
+            if (many.has[step] !== 1) continue;
+            if (matching.many === null ? taken[step] === 1 : added.has[step] === 1 && result.has[step] === 1)
+              throw notUnique(matching);
+            taken[step] = 1;
+          }
+          results.set(id, { labels, ...joinedValues(result, added) });
+          size += histogramsSize(added);
+          checkHeld(size);
+          yield 2 * stepUnits(added) + (1 + matching.include.length) * labelUnits(result);
+          continue;
+        }
         for (const step of present) {
           if (many.has[step] !== 1) continue;
           const [a, b] = [many.values[step] ?? 0, one.values[step] ?? 0];
@@ -223,7 +270,7 @@ export function* combineSets(
   left: readonly StepSeries[],
   right: readonly StepSeries[],
 ): Work<StepSeries[]> {
-  const matchOf = matchKey(matching, left, right);
+  const matchOf = matchKey(matching);
   function* present(side: readonly StepSeries[]): Work<Map<string, Uint8Array>> {
     const found = new Map<string, Uint8Array>();
     for (const [key, { series }] of yield* group(side, matchOf))

@@ -1,15 +1,24 @@
 // The functions of PromQL whose arguments have one value per step. Functions of ranges are in windows/range-functions.ts.
 import { VedetteError } from '../../base/errors.ts';
 import { each, mapped, sorted, type Work } from '../../base/work.ts';
+import { scaleHistogram } from '../histograms/arithmetic.ts';
 import { compareValues } from './aggregate.ts';
-import { type Bucket, histogramFraction, histogramQuantile, overHistograms } from './histogram.ts';
 import { dropNames, joinEqual, labelJoin, labelReplace, sortByLabels } from './label-functions.ts';
-import { type Labels, presenceOf, type Steps, type StepSeries, stepUnits, timeOf } from './samples.ts';
+import { FIGURES } from './native/figures.ts';
+import { estimateAll } from './native/quantiles.ts';
+import { histogramsOf, StepWriter, withoutHistograms } from './native/values.ts';
+import {
+  histogramSize,
+  METADATA_LABELS,
+  presenceOf,
+  type Steps,
+  type StepSeries,
+  stepUnits,
+  timeOf,
+} from './samples.ts';
 import { type Call, type Expr, type SourceRange, withoutParens } from './syntax.ts';
 import { BOUNDED_FUNCTIONS, DATE_FUNCTIONS, MATH_FUNCTIONS } from './vector-functions.ts';
-
-/** Adds a warning about a part of the query to the response. */
-export type AddWarning = (at: SourceRange, kind: 'warning' | 'info', message: string) => void;
+import type { AddWarning } from './warnings.ts';
 
 /** A call with its evaluated arguments. */
 export interface EvaluatedCall {
@@ -60,39 +69,23 @@ export function* callFunction({
     if (argument !== undefined) return yield* map((value) => partOfDate(value, 0, 0));
     return [constant(timesOf(steps).map((time) => partOfDate(time, 0, 0)))];
   }
-  function* histogram(compute: (buckets: readonly Bucket[], step: number) => number): Work<StepSeries[]> {
-    let name: string | undefined;
-    let malformed: Labels | undefined;
-    const repaired = (labels: Labels) => (name ??= labels['__name__'] ?? '');
-    const result = yield* overHistograms(series, steps.count, compute, repaired, (labels) => (malformed ??= labels));
-    // A query for a native histogram names neither the buckets nor their label.
-    if (series.length === 0 && !/_bucket|"le"/.test(JSON.stringify(argument)))
-      note(
-        argument ?? expr,
-        'info',
-        'native histograms are stored as classic ones: select NAME_bucket, and sum by (le)',
-      );
-    if (malformed !== undefined) {
-      const { le = '', __name__: name = '' } = malformed;
-      const what = `bucket label "le" is missing or has a malformed value of ${JSON.stringify(le)}`;
-      note(argument ?? expr, 'warning', what + forMetric(name));
-    }
-    if (name !== undefined)
-      note(argument ?? expr, 'info', `input to ${fn} needed to be fixed for monotonicity${forMetric(name)}`);
-    return yield* dropNames(result);
-  }
+  if (Object.hasOwn(FIGURES, fn)) return yield* figuresOf(series, fn);
   switch (fn) {
     case 'vector':
       return [constant(a)];
     case 'timestamp':
-      return yield* map((_, step) => timeOf(steps, step) / 1000);
+      return yield* mapValues(
+        series.map(({ labels, values, has }) => ({ labels, values, has })),
+        (_, step) => timeOf(steps, step) / 1000,
+      );
     case 'absent':
       return yield* absent(series, first, steps.count);
     case 'histogram_quantile':
-      if (first !== undefined) checkQuantiles(a, first, note);
-      return yield* histogram((buckets, step) => histogramQuantile(a[step] ?? Number.NaN, buckets));
     case 'histogram_fraction':
-      return yield* histogram((buckets, step) => histogramFraction(a[step] ?? 0, b[step] ?? 0, buckets));
+      if (fn === 'histogram_quantile') checkQuantiles(a, first ?? expr, note);
+      return yield* dropNames(
+        yield* estimateAll(fn, series, scalars, steps.count, (kind, message) => note(argument ?? expr, kind, message)),
+      );
     case 'label_replace':
       return yield* joinEqual(yield* labelReplace(series, texts));
     case 'label_join':
@@ -104,17 +97,45 @@ export function* callFunction({
     note(expr, 'warning', 'sort is ineffective for range queries since results are always ordered by labels');
   const sign = fn.endsWith('_desc') ? -1 : 1;
   if (fn.startsWith('sort_by_label')) return yield* sortByLabels(series, texts, sign);
-  return yield* sorted(series, 5, (one, other) => compareValues(one.values[0] ?? 0, other.values[0] ?? 0, sign));
+  const numbers = yield* mapped(series, stepUnits, withoutHistograms);
+  return yield* sorted(numbers, 5, (one, other) => compareValues(one.values[0] ?? 0, other.values[0] ?? 0, sign));
 }
 
-const forMetric = (name: string): string => (name === '' ? '' : ` for metric name ${JSON.stringify(name)}`);
-
-/** Computes new values, which are no longer those of the metric. */
-export function* mapValues(
+/** Computes new values, which are no longer those of the metric. It leaves native histograms out. */
+function* mapValues(
   series: readonly StepSeries[],
   compute: (value: number, step: number) => number,
 ): Work<StepSeries[]> {
-  return yield* dropNames(yield* mapped(series, stepUnits, (one) => ({ ...one, values: one.values.map(compute) })));
+  return yield* dropNames(
+    yield* mapped(series, stepUnits, (one) => ({ ...withoutHistograms(one), values: one.values.map(compute) })),
+  );
+}
+
+export function* negated(series: readonly StepSeries[]): Work<StepSeries[]> {
+  const results = yield* mapped(series, stepUnits, (one) => ({
+    ...one,
+    values: one.values.map((value) => -value),
+    ...(one.histograms && {
+      histograms: one.histograms.map((histogram) => histogram && scaleHistogram(histogram, -1)),
+    }),
+  }));
+  return yield* dropNames(results);
+}
+
+/** @param fn one of `FIGURES`. */
+function* figuresOf(series: readonly StepSeries[], fn: string): Work<StepSeries[]> {
+  const results: StepSeries[] = [];
+  for (const one of series) {
+    const writer = new StepWriter(one.has.length);
+    yield* each(
+      histogramsOf(one),
+      ([, histogram]) => 20 * histogramSize(histogram),
+      ([step, histogram]) => writer.set(step, FIGURES[fn]?.(histogram) ?? Number.NaN),
+    );
+    results.push({ labels: one.labels, ...writer.written() });
+    yield stepUnits(one);
+  }
+  return yield* dropNames(results);
 }
 
 /** Warns if a quantile is not between 0 and 1. */
@@ -135,11 +156,12 @@ const constant = (values: Float64Array): StepSeries => ({
   has: new Uint8Array(values.length).fill(1),
 });
 
-/** `scalar()`: the value of each step that has exactly one series; NaN for the others. */
+/** `scalar()`: the value of each step that has exactly one number; NaN for the others. */
 export function* onlyValues(series: readonly StepSeries[], steps: number): Work<Float64Array> {
   const only = new Float64Array(steps).fill(Number.NaN);
   const seen = new Uint8Array(steps);
-  yield* each(series, stepUnits, ({ has, values }) => {
+  yield* each(series, stepUnits, (one) => {
+    const { has, values } = withoutHistograms(one);
     for (let step = 0; step < steps; step++) {
       if (has[step] !== 1) continue;
       only[step] = seen[step] === 1 ? Number.NaN : (values[step] ?? Number.NaN);
@@ -158,7 +180,7 @@ export function* absent(series: readonly StepSeries[], argument: Expr | undefine
   for (const { label } of matchers) counts.set(label, (counts.get(label) ?? 0) + 1);
   const labels = Object.fromEntries(
     matchers
-      .filter(({ label, op }) => op === '=' && label !== '__name__' && counts.get(label) === 1)
+      .filter(({ label, op }) => op === '=' && !METADATA_LABELS.includes(label) && counts.get(label) === 1)
       .map(({ label, value }) => [label, value]),
   );
   const has = (yield* presenceOf(series, steps)).map((present) => 1 - present);

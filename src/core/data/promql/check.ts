@@ -6,8 +6,18 @@ import { signatureOf, UNSUPPORTED_FUNCTIONS, type ValueType } from './functions.
 import { compileMatchers, resolved } from './matchers.ts';
 import { regexSize } from '../../base/text/regex-size.ts';
 import { partsOfRegex, tooLarge } from './regex.ts';
-import { type Aggregation, type Binary, type Call, COMPARISONS, type Expr, SET_OPERATORS } from './syntax.ts';
+import {
+  type Aggregation,
+  type Binary,
+  type Call,
+  COMPARISONS,
+  type Expr,
+  SET_OPERATORS,
+  TRIMS,
+  withoutParens,
+} from './syntax.ts';
 import { promqlError, unsupported } from './syntax-errors.ts';
+import { TAKE_EDGES } from './windows/edges.ts';
 
 const NAMES: Readonly<Record<ValueType, string>> = {
   scalar: 'scalar',
@@ -69,6 +79,11 @@ export function* checkTypes(text: string, expr: Expr): Work<void> {
     }
     for (const [at, arg] of args.entries())
       yield* expect(arg, types[at] ?? types.at(-1) ?? 'vector', `call to function ${JSON.stringify(fn)}`);
+    for (const arg of args.map(withoutParens)) {
+      const edges = arg.type === 'range' ? arg.selector.edges : undefined;
+      if (edges !== undefined && !TAKE_EDGES[edges].includes(fn))
+        throw fail(arg, `${edges} modifier can only be used with: ${TAKE_EDGES[edges].join(', ')} - not with ${fn}`);
+    }
   }
 
   function* checkAggregation({ op, param, expr: inner }: Aggregation): Work<void> {
@@ -89,6 +104,11 @@ export function* checkTypes(text: string, expr: Expr): Work<void> {
       throw fail(binary, `set operator ${JSON.stringify(op)} not allowed in binary scalar expression`);
     if (types.every((type) => type === 'scalar') && COMPARISONS.has(op) && !bool)
       throw fail(binary, 'comparisons between scalars must use BOOL modifier');
+    if (types.every((type) => type === 'scalar') && TRIMS.has(op))
+      throw fail(
+        binary,
+        `operator ${JSON.stringify(op)} not allowed for scalars: its left side must be native histograms`,
+      );
     const hasMatching = matching.on || matching.labels.length > 0 || matching.many !== null;
     if (isScalar && hasMatching) throw fail(binary, 'vector matching only allowed between instant vectors');
   }

@@ -9,9 +9,12 @@ import { pack, unpack } from '../model/series-codec.ts';
 import type { Work } from '../../base/work.ts';
 import { partOf } from './aggregate.ts';
 import type { SelectedSeries } from './evaluate.ts';
+import { decodeHistograms, encodeHistograms } from './native/codec.ts';
+import { isNote } from './native/notes.ts';
 import { seriesUnits } from './samples.ts';
-import type { Selection } from './select.ts';
+import { isKnownFunction, type Selection } from './select.ts';
 import type { Matcher } from './syntax.ts';
+import { unsupported } from './syntax-errors.ts';
 
 export interface FoundSeries {
   readonly series: readonly SelectedSeries[];
@@ -44,12 +47,16 @@ export function encodeSelection({ request, shards, readFrom }: PartRequest<Selec
   }).finish();
 }
 
-/** @throws VedetteError INVALID_ARGUMENT if there are too many steps. */
+const tooNew = (fn: string) =>
+  unsupported(fn, 'a broker of an older release has some of the samples. Upgrade all brokers');
+
+/** @throws VedetteError INVALID_ARGUMENT if there are too many steps; UNIMPLEMENTED for an unknown function. */
 export function decodeSelection(bytes: Uint8Array): PartRequest<Selection> {
   const message = vedette.v1.SelectRequest.decode(bytes);
   const { fn, parameters, rangeMs, offsetMs, hasAt, atMs, startMs, stepMs, steps, shards, readFrom } = message;
   const { aggregation: op, groupsWithout: without, groupLabels: labels } = message;
   const grouping = partOf({ op, without, labels }, message.k);
+  if (!isKnownFunction(fn)) throw tooNew(fn);
   const { subqueryStepsMax } = limits.promql;
   if (steps > subqueryStepsMax)
     throw invalidArgument('steps', `a selection has ${steps} steps; at most ${subqueryStepsMax} are allowed`);
@@ -78,12 +85,14 @@ export function encodeFound({
   missing,
 }: Part<FoundSeries>): Work<Uint8Array> {
   const wrap = (some: readonly SelectedSeries[]): vedette.v1.ISelectedPart => ({
-    series: some.map(({ labels, values, has, times, counts }) => ({
+    series: some.map(({ labels, values, has, times, counts, histograms, notes }) => ({
       labels: { ...labels },
       values: pack(values),
       has,
       ...(times === undefined ? {} : { times: pack(times) }),
       ...(counts === undefined ? {} : { counts: pack(counts) }),
+      ...(histograms && { histograms: encodeHistograms(histograms) }),
+      ...(notes && { notes: [...notes] }),
     })),
   });
   return encodeInParts<vedette.v1.ISelectedPart, SelectedSeries>(vedette.v1.SelectedPart, series, seriesUnits, wrap, {
@@ -91,26 +100,34 @@ export function encodeFound({
     missingThroughMs: missingThroughMs ?? 0,
     missingShards: [...missing],
     isThinned,
+    knowsFunction: true,
   });
 }
 
-export function* decodeFound(bytes: Uint8Array): Work<Part<FoundSeries>> {
+/** @param fn the function of the selection. @throws VedetteError UNIMPLEMENTED if the broker has not understood it. */
+export function* decodeFound(bytes: Uint8Array, fn = 'value'): Work<Part<FoundSeries>> {
   const series: SelectedSeries[] = [];
   const none = new Uint8Array(0);
-  const { hasLeft, missingThroughMs, missingShards, isThinned } = yield* decodeInParts(
+  const { hasLeft, missingThroughMs, missingShards, isThinned, knowsFunction } = yield* decodeInParts(
     vedette.v1.SelectedPart,
     bytes,
     (part) => {
-      for (const { labels, values, has, times, counts } of part.series)
+      for (const { labels, values: packed, has, times, counts, histograms, notes } of part.series) {
+        const values = unpack(packed ?? none);
         series.push({
           labels: labels ?? {},
-          values: unpack(values ?? none),
+          values,
           has: has ?? none,
           ...(times?.length ? { times: unpack(times) } : {}),
           ...(counts?.length ? { counts: unpack(counts) } : {}),
+          ...(histograms?.length ? { histograms: decodeHistograms(histograms, values.length) } : {}),
+          ...(notes?.length ? { notes: notes.filter(isNote) } : {}),
         });
+      }
     },
   );
+  // Only functions with a modifier or a figure are newer than that field.
+  if (!knowsFunction && /\W/.test(fn)) throw tooNew(fn);
   return {
     partial: { series, missingThroughMs: hasLeft ? missingThroughMs : null, isThinned },
     missing: missingShards,

@@ -8,6 +8,7 @@ import type { Millis } from '../../base/ids.ts';
 import { typeOf } from './check.ts';
 import { Evaluator } from './evaluator/evaluator.ts';
 import { joinEqual } from './label-functions.ts';
+import type { Note } from './native/notes.ts';
 import { type Histograms, type Labels, type Samples, type StepSeries, stepsBetween } from './samples.ts';
 import type { Selection } from './select.ts';
 import { type Expr, withoutParens } from './syntax.ts';
@@ -20,6 +21,8 @@ export interface SelectedSeries {
   /** 1 for each step that has a value. */
   readonly has: Uint8Array;
   readonly histograms?: Histograms | undefined;
+  /** As in `Selected`. */
+  readonly notes?: readonly Note[] | undefined;
   /** The times of the samples, if the selection asks for all of them. */
   readonly times?: Float64Array;
   /** Set if this is the aggregate of some series of a group (`Selection.grouping`): how many of them have a value at each step. */

@@ -1,6 +1,6 @@
 // Writes a query in its usual form.
 import { numberText } from './literals.ts';
-import { type Binary, type Expr, type Matcher, SET_OPERATORS, type Shift } from './syntax.ts';
+import { type Binary, type Expr, type Matcher, type Selector, SET_OPERATORS, type Shift } from './syntax.ts';
 
 const UNITS = [
   ...[['y', 31_536_000_000] as const, ['w', 604_800_000] as const, ['d', 86_400_000] as const],
@@ -31,9 +31,9 @@ function selectorText(matchers: readonly Matcher[]): string {
   return `${named?.value ?? ''}${others.length === 0 ? '' : `{${others.join(',')}}`}`;
 }
 
-function shiftText({ at, offsetMs }: Shift): string {
+function shiftText({ edges, at, offsetMs }: Shift & Pick<Selector, 'edges'>): string {
   const when = at === null ? '' : ` @ ${typeof at === 'string' ? `${at}()` : (at / 1000).toFixed(3)}`;
-  return `${when}${offsetMs === 0 ? '' : ` offset ${durationText(offsetMs)}`}`;
+  return `${edges === undefined ? '' : ` ${edges}`}${when}${offsetMs === 0 ? '' : ` offset ${durationText(offsetMs)}`}`;
 }
 
 function matchingText({ op, bool, matching }: Binary): string {

@@ -1,4 +1,5 @@
 // The arguments and results of all functions.
+import { FIGURES } from './native/figures.ts';
 import { RANGE_FUNCTIONS } from './windows/range-functions.ts';
 import { BOUNDED_FUNCTIONS, DATE_FUNCTIONS, MATH_FUNCTIONS } from './vector-functions.ts';
 
@@ -40,6 +41,7 @@ export const SIGNATURES: Readonly<Record<string, Signature>> = {
   clamp: takes(['vector', 'scalar', 'scalar']),
   round: takes(['vector', 'scalar'], 'vector', 1),
   absent: takes(['vector']),
+  ...each(FIGURES, takes(['vector'])),
   histogram_quantile: takes(['scalar', 'vector']),
   histogram_fraction: takes(['scalar', 'scalar', 'vector']),
   label_join: takes(['vector', 'string', 'string', 'string'], 'vector', 1, true),
@@ -54,16 +56,11 @@ export const SIGNATURES: Readonly<Record<string, Signature>> = {
   ...each({ pi: 0, time: 0, start: 0, end: 0, step: 0, range: 0 }, takes([], 'scalar')),
 };
 
-/** Functions of Prometheus that are not supported, and why. */
+/** The experimental functions of Prometheus that are not supported, and why. */
 export const UNSUPPORTED_FUNCTIONS: Readonly<Record<string, string>> = {
-  ...Object.fromEntries(
-    ['histogram_avg', 'histogram_count', 'histogram_sum', 'histogram_stddev', 'histogram_stdvar'].map((name) => [
-      name,
-      'it needs native histograms, and vedette stores classic ones',
-    ]),
-  ),
   histogram_quantiles: 'use histogram_quantile for each quantile',
   info: 'join target_info with group_left instead',
+  integral: 'multiply avg_over_time by the seconds of the range',
   start_timestamp: 'vedette does not store start timestamps',
   // The grammar allows these only in durations.
   min_of: 'use clamp_max',

@@ -3,6 +3,7 @@ import { invalidArgument, type VedetteError } from '../../base/errors.ts';
 import { labelOf } from '../model/names.ts';
 import { each, mapped, sorted, type Work } from '../../base/work.ts';
 import { regexSize } from '../../base/text/regex-size.ts';
+import { joinedValues } from './native/values.ts';
 import { COMPILE_UNITS, compileRegex } from './regex.ts';
 import {
   checkHeld,
@@ -43,10 +44,11 @@ function relabel(
   });
 }
 
+/** Bytes that are not UTF-8 became a replacement character. */
+export const isLabelName = (name: string): boolean => name !== '' && !name.includes('\uFFFD');
+
 function checkLabel(name: string, fn: string): void {
-  // Bytes that are not UTF-8 became a replacement character.
-  if (name === '' || name.includes('\uFFFD'))
-    throw invalidArgument('query', `invalid destination label name in ${fn}(): ${name}`);
+  if (!isLabelName(name)) throw invalidArgument('query', `invalid destination label name in ${fn}(): ${name}`);
 }
 
 export function* labelReplace(series: readonly StepSeries[], texts: readonly string[]): Work<StepSeries[]> {
@@ -124,8 +126,7 @@ function* join(series: readonly StepSeries[]): Work<[joined: StepSeries[], dupli
     const existing = joined.get(key);
     if (existing === undefined) return joined.set(key, one);
     if (one.has.some((has, step) => has === 1 && existing.has[step] === 1)) return duplicates.push(one);
-    const values = existing.values.map((value, step) => (one.has[step] === 1 ? (one.values[step] ?? 0) : value));
-    return joined.set(key, { ...existing, values, has: existing.has.map((has, step) => has | (one.has[step] ?? 0)) });
+    return joined.set(key, { ...existing, ...joinedValues(existing, one) });
   });
   return [[...joined.values()], duplicates];
 }

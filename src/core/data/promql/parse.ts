@@ -1,9 +1,7 @@
 // Parses PromQL with Prometheus's own grammar (@prometheus-io/lezer-promql).
 import { parser } from '@prometheus-io/lezer-promql';
 import { describeError, invalidArgument, VedetteError } from '../../base/errors.ts';
-import { hostMetrics } from '../model/host-metrics.ts';
 import { limits } from '../../base/limits.ts';
-import { promqlName } from '../prometheus/names.ts';
 import { finish, type Work } from '../../base/work.ts';
 import { checkTypes } from './check.ts';
 import { isFunction, UNSUPPORTED_FUNCTIONS } from './functions.ts';
@@ -28,7 +26,10 @@ const NAME_MAX = 256;
 const STRING = /"(?:\\[^]|[^"\\])*(?:"|\\?$)|'(?:\\[^]|[^'\\])*(?:'|\\?$)|`[^`]*(?:`|$)/.source;
 const COMMENT = new RegExp(`${STRING}|(#[^\\r\\n]*)`, 'g');
 /** Matches parts that the grammar does not know: numbers such as `1.`, and `STEP()` in capital letters. */
-const UNREADABLE = new RegExp(`${STRING}|${/(?<![\w.])(\d+)\.(?![\w.])|\b(STEP|RANGE)(?=\s*\()/.source}`, 'gi');
+const UNREADABLE = new RegExp(
+  `${STRING}|${/(?<![\p{L}\w.])(\d+)\.(?![\p{L}\w.])|\b(STEP|RANGE)(?=\s*\()/u.source}`,
+  'giu',
+);
 
 /** Replaces comments with spaces, so that positions stay the same. */
 const withoutComments = (text: string): string =>
@@ -84,7 +85,7 @@ function openParentheses(text: string): number {
 }
 
 function syntaxError(text: string, from: number, to: number): VedetteError {
-  const called = /[A-Za-z_:][\w:]*$/.exec(text.slice(0, from).trimEnd().slice(-NAME_MAX))?.[0];
+  const called = /[\p{L}_:][\p{L}\w:.]*$/u.exec(text.slice(0, from).trimEnd().slice(-NAME_MAX))?.[0];
   const rest = text.slice(from).trimStart();
   const name = called?.toLowerCase() ?? '';
   const reason = Object.hasOwn(UNSUPPORTED_FUNCTIONS, name) ? UNSUPPORTED_FUNCTIONS[name] : undefined;
@@ -92,10 +93,6 @@ function syntaxError(text: string, from: number, to: number): VedetteError {
   if (called !== undefined && rest.startsWith('(') && !isFunction(called))
     return promqlError(text, { from: from - called.length }, `unknown function with name ${JSON.stringify(called)}`);
   if (rest === '') return promqlError(text, { from: text.length }, 'unexpected end of input');
-  const dotted = `${called ?? ''}${/^[\w.]*/.exec(rest)?.[0] ?? ''}`;
-  const own = Object.entries(hostMetrics).find(([metric]) => metric === dotted);
-  if (own !== undefined)
-    return promqlError(text, { from }, `in PromQL, ${dotted} is called ${promqlName({ metric: dotted, ...own[1] })}`);
   const start = text.length - rest.length;
   const found = to > start ? text.slice(start, to) : (/^(?:[\w.:]+|"[^"]*"?|\S)/.exec(rest)?.[0] ?? '');
   return promqlError(text, { from: start }, `unexpected ${JSON.stringify(found)}`);

@@ -5,7 +5,7 @@ import { limits } from '../../base/limits.ts';
 import type { NativeHistogram } from '../histograms/native-histogram.ts';
 import { each, mapped, sorted, type Work } from '../../base/work.ts';
 
-const { labelsLengthMax, valuesMax, heldValuesMax } = limits.promql;
+const { labelsLengthMax, valuesMax, heldValuesMax, histogramValuesMax } = limits.promql;
 
 /** Includes the name of the metric, as `__name__`. */
 export type Labels = Readonly<Record<string, string>>;
@@ -82,15 +82,30 @@ function lengthOf(labels: Labels): number {
   return length;
 }
 
+/** The memory of a histogram without buckets, as a number of values. */
+export const HISTOGRAM_SIZE = 24;
+
+export const histogramSize = ({ positive, negative, bounds }: NativeHistogram): number =>
+  HISTOGRAM_SIZE + 2 * (positive.counts.length + negative.counts.length) + bounds.length;
+
+export function histogramsSize({ histograms }: Pick<StepSeries, 'histograms'>): number {
+  let size = 0;
+  if (histograms !== undefined)
+    for (const histogram of histograms) size += histogram === undefined ? 1 : histogramSize(histogram);
+  return size;
+}
+
+type Sized = Pick<StepSeries, 'values' | 'labels' | 'histograms'>;
+
 /** The units of work (core/base/work.ts) for a pass over the steps of a series, for one over its labels, and for both. */
-export const stepUnits = ({ values }: Pick<StepSeries, 'values'>): number => 50 + 2 * values.length;
+export const stepUnits = (series: Omit<Sized, 'labels'>): number =>
+  50 + 2 * (series.values.length + histogramsSize(series));
 export const labelUnits = ({ labels }: Pick<StepSeries, 'labels'>): number => 100 + 2 * lengthOf(labels);
-export const seriesUnits = (series: Pick<StepSeries, 'values' | 'labels'>): number =>
-  stepUnits(series) + labelUnits(series);
+export const seriesUnits = (series: Sized): number => stepUnits(series) + labelUnits(series);
 
 /** The memory of a series, as a number of values. Its objects take as much as 32 values. */
-export const sizeOf = ({ values, labels }: Pick<StepSeries, 'values' | 'labels'>): number =>
-  values.length + 32 + lengthOf(labels) / 8;
+export const sizeOf = (series: Sized): number =>
+  series.values.length + 32 + lengthOf(series.labels) / 8 + histogramsSize(series);
 
 /** A refusal against which a longer step helps. Pages know it by its field, and ask again. */
 export const tooManySteps = (message: string): VedetteError => invalidArgument('step', message);
@@ -100,6 +115,14 @@ export function checkHeld(size: number): void {
   if (size > heldValuesMax)
     throw tooManySteps(
       `the query needs more than ${heldValuesMax} values at once (series × steps, and labels): add matchers, or use a longer step`,
+    );
+}
+
+/** @throws VedetteError INVALID_ARGUMENT if `size` (from `histogramSize`) is more than one selector or series may have. */
+export function checkHistograms(size: number): void {
+  if (size > histogramValuesMax)
+    throw tooManySteps(
+      `the native histograms of the query take more than ${histogramValuesMax} values (series × steps × buckets): put the selector or its rate directly inside sum or histogram_count, add matchers, or use a longer step`,
     );
 }
 

@@ -4,17 +4,23 @@ import type { Millis } from '../../base/ids.ts';
 import { limits } from '../../base/limits.ts';
 import { SLICE, type Work } from '../../base/work.ts';
 import type { Grouping } from './aggregate.ts';
-import { firstAfter } from './windows/first-after.ts';
-import { RANGE_FUNCTIONS, unitsPerSample, type Window } from './windows/range-functions.ts';
+import { FIGURES, hasFigure, splitFigure } from './native/figures.ts';
+import type { Note } from './native/notes.ts';
+import { type NativeWindows, nativeWindows } from './native/windows.ts';
 import { type Histograms, type Samples, type Steps, timeOf, tooManySteps } from './samples.ts';
+import { hasEnded } from './staleness.ts';
 import type { Matcher } from './syntax.ts';
+import { EDGE_FUNCTIONS } from './windows/edges.ts';
+import { firstAfter } from './windows/first-after.ts';
+import { RANGE_FUNCTIONS, unitsPerSample, type Window, type WindowFunction } from './windows/range-functions.ts';
 
 /** The samples or values that a selector needs of each series that it matches. */
 export interface Selection {
   readonly matchers: readonly Matcher[];
   /**
    * `value`: the newest sample that is not older than the range; `timestamp`: its time; `samples`: all samples of the range that ends at the
-   * only step; `series`: only the labels; or a function over the range (windows/range-functions.ts).
+   * only step; `series`: only the labels; or a function over the range (windows/range-functions.ts). A modifier may follow
+   * (windows/edges.ts), and a function of histograms may go before (native/figures.ts): `histogram_count:rate smoothed`.
    */
   readonly fn: string;
   readonly parameters: readonly number[];
@@ -32,6 +38,16 @@ export interface Selection {
 /** True if a selection needs only the newest sample of each step. */
 export const isInstant = (fn: string): boolean => fn === 'value' || fn === 'timestamp';
 
+const WINDOW_FUNCTIONS: ReadonlyMap<string, WindowFunction> = new Map(
+  Object.entries({ ...RANGE_FUNCTIONS, ...EDGE_FUNCTIONS }),
+);
+
+export function isKnownFunction(both: string): boolean {
+  const { figure, fn } = splitFigure(both);
+  if (fn === 'samples' || fn === 'series') return figure === '';
+  return (figure === '' || Object.hasOwn(FIGURES, figure)) && (isInstant(fn) || WINDOW_FUNCTIONS.has(fn));
+}
+
 /** The samples that a selection needs are after `fromMs`, up to `toMs`. */
 export function spanOf({ steps, atMs, offsetMs, rangeMs }: Selection): {
   readonly fromMs: Millis;
@@ -46,6 +62,8 @@ export interface Selected {
   readonly values: Float64Array;
   readonly has: Uint8Array;
   readonly histograms?: Histograms | undefined;
+  /** What the user must know about the histograms of the series. With notes, it may be that no step has a value. */
+  readonly notes?: readonly Note[] | undefined;
 }
 
 export const noValues = ({ count }: Steps): Selected => ({
@@ -82,15 +100,47 @@ export function checkWindows(selection: Selection, samples: number): void {
 
 /**
  * @param varying parameters that differ from step to step, instead of those of the selection.
- * @param into arrays with a place for each step. If they are given, the result has them.
- * @returns null if no step has a value.
+ * @param into arrays with a place for each step, which the result may use.
+ * @returns null if no step has a value, and there are no notes.
  * @throws VedetteError like `checkWindows`.
  */
-export function* selectSteps(
-  { times, values, ends }: Samples,
+export function selectSteps(
+  samples: Samples,
   selection: Selection,
   varying: readonly Float64Array[] = [],
   into?: Selected,
+): Work<Selected | null> {
+  if (samples.histograms !== undefined || hasFigure(selection.fn)) return selectHistograms(samples, selection, varying);
+  return selectWith(samples, selection, varying, into, null);
+}
+
+function* selectHistograms(
+  samples: Samples,
+  selection: Selection,
+  varying: readonly Float64Array[],
+): Work<Selected | null> {
+  const { times, histograms } = samples;
+  if (histograms === undefined) return null;
+  const inner = { ...selection, fn: splitFigure(selection.fn).fn };
+  const native = yield* nativeWindows(
+    samples,
+    histograms,
+    selection.fn,
+    selection.steps,
+    WINDOW_FUNCTIONS.get(inner.fn),
+  );
+  // A bucket counts as a sample.
+  checkWindows(inner, (times.length * native.sampleSize) / 2);
+  yield* selectWith(samples, inner, varying, undefined, native);
+  return native.result();
+}
+
+function* selectWith(
+  { times, values, ends }: Samples,
+  selection: Selection,
+  varying: readonly Float64Array[],
+  into: Selected | undefined,
+  native: NativeWindows | null,
 ): Work<Selected | null> {
   const { fn, steps } = selection;
   checkWindows(selection, times.length);
@@ -110,7 +160,7 @@ export function* selectSteps(
   };
   const progress = { step: firstStepWith(times[0] ?? 0, selection), units: 0 };
   do {
-    computeSteps(window, ends, selection, varying, result, progress);
+    computeSteps(window, ends, selection, varying, result, progress, native);
     yield progress.units + (progress.step === steps.count ? 150 + times.length : 0);
   } while (progress.step < steps.count);
   return result.has.includes(1) ? result : null;
@@ -130,11 +180,13 @@ function computeSteps(
   varying: readonly Float64Array[],
   result: Selected,
   progress: { step: number; units: number },
+  native: NativeWindows | null,
 ): void {
   const { times, values } = window;
   const { length } = times;
-  const compute = RANGE_FUNCTIONS[fn];
-  const perSample = unitsPerSample(fn) + (COUNTER_FUNCTIONS.has(fn) ? resetUnits(window) : 0);
+  const compute = native?.compute ?? WINDOW_FUNCTIONS.get(fn);
+  const perSample =
+    unitsPerSample(fn) + (COUNTER_FUNCTIONS.has(fn) ? resetUnits(window) : 0) + 4 * (native?.sampleSize ?? 0);
   const [first = Number.NaN, second = Number.NaN] = parameters;
   const [firsts, seconds] = varying;
   let { step } = progress;
@@ -201,10 +253,4 @@ function nextDrop(values: Float64Array, from: number): number {
   let at = from;
   while (at < length && !((values[at] as number) < (values[at - 1] as number))) at++;
   return at;
-}
-
-/** True if the series ended after this sample. */
-function hasEnded(ends: Float64Array, sampleMs: Millis, nowMs: Millis): boolean {
-  const next = firstAfter(ends, sampleMs, 0);
-  return next < ends.length && (ends[next] as number) <= nowMs;
 }

@@ -30,6 +30,12 @@ export function endsOf(times: Float64Array, seenMs: Millis): Float64Array {
   return Float64Array.from(ends);
 }
 
+/** True if the series ended after this sample. */
+export function hasEnded(ends: Float64Array, sampleMs: Millis, nowMs: Millis): boolean {
+  const next = firstAfter(ends, sampleMs, 0);
+  return next < ends.length && (ends[next] as number) <= nowMs;
+}
+
 /** So many rows of an agent take less than `AFTER_MS` together, so that none of them needs a look. */
 const SKIPPED = 14;
 

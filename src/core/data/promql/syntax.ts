@@ -21,8 +21,12 @@ export interface Shift {
   readonly at: Millis | 'start' | 'end' | null;
 }
 
+/** The modifiers that say how the values at the edges of a range are found (windows/edges.ts). */
+export type Edges = 'anchored' | 'smoothed';
+
 export interface Selector extends SourceRange, Shift {
   readonly type: 'selector';
+  readonly edges?: Edges;
   /** Includes the name, as `__name__`. */
   readonly matchers: readonly Matcher[];
 }
@@ -116,6 +120,8 @@ export type Expr =
 
 export const SET_OPERATORS: ReadonlySet<string> = new Set(['and', 'or', 'unless']);
 export const COMPARISONS: ReadonlySet<string> = new Set(['==', '!=', '<', '<=', '>', '>=']);
+/** The operators that remove the observations above or below a threshold from a native histogram. */
+export const TRIMS: ReadonlySet<string> = new Set(['</', '>/']);
 
 export function withoutParens(expr: Expr): Exclude<Expr, Paren> {
   let inner = expr;

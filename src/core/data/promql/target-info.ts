@@ -5,7 +5,8 @@ import { labelOf } from '../model/names.ts';
 import type { Work } from '../../base/work.ts';
 import { type StepSeries, stepUnits } from './samples.ts';
 
-const isTargetInfo = ({ labels }: StepSeries): boolean => labels['__name__'] === 'target_info';
+const isTargetInfo = ({ labels, histograms }: StepSeries): boolean =>
+  labels['__name__'] === 'target_info' && histograms === undefined;
 
 /**
  * At each step, keeps the series that have the most of the included labels, and one of those that agree on them. Other metrics than

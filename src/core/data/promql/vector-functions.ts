@@ -53,8 +53,8 @@ export const MATH_FUNCTIONS: Readonly<Record<string, ValueFunction>> = {
   asinh: Math.asinh,
   acosh: Math.acosh,
   atanh: Math.atanh,
-  deg: (value) => (value * 180) / Math.PI,
-  rad: (value) => (value * Math.PI) / 180,
+  deg: (value) => value * (180 / Math.PI),
+  rad: (value) => value * (Math.PI / 180),
 };
 
 /** Functions with scalar arguments after the vector. */

@@ -12,6 +12,9 @@ export interface Warning {
   readonly message: string;
 }
 
+/** Adds a warning about the part of the query that begins at a position. */
+export type AddWarning = (at: { readonly from: number }, kind: 'warning' | 'info', message: string) => void;
+
 /** The start of a stream's warning about an unknown metric. */
 export const NOT_REPORTED = 'PromQL warning: no host reports';
 

@@ -2,8 +2,11 @@
 
 /** The editor knows these words of PromQL, but the brokers do not support them. A test compares the list with theirs. */
 export const UNSUPPORTED: ReadonlySet<string> = new Set([
-  ...['avg', 'count', 'sum', 'stddev', 'stdvar', 'quantiles'].map((part) => `histogram_${part}`),
-  ...['info', 'start_timestamp', 'limit_ratio', '</', '>/'],
+  'histogram_quantiles',
+  'info',
+  'integral',
+  'start_timestamp',
+  'limit_ratio',
 ]);
 
 export interface Problem {

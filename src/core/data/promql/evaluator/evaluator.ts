@@ -1,25 +1,31 @@
 // Walks the expression of a query, and computes each part from its operands, for all steps at once. It counts the values that it holds
 // meanwhile, and refuses a query that needs too many.
+import { invalidArgument } from '../../../base/errors.ts';
 import type { Millis } from '../../../base/ids.ts';
+import { limits } from '../../../base/limits.ts';
 import { each } from '../../../base/work.ts';
 import { aggregate, type Grouping, partOf } from '../aggregate.ts';
 import { combine, combineSets, scalarOperation, withScalar } from '../binary.ts';
-import {
-  absent,
-  callFunction,
-  checkQuantiles,
-  type AddWarning,
-  mapValues,
-  onlyValues,
-  timesOf,
-} from '../call-function.ts';
+import { absent, callFunction, checkQuantiles, negated, onlyValues, timesOf } from '../call-function.ts';
 import { typeOf } from '../check.ts';
 import type { Evaluation, Query } from '../evaluate.ts';
-import { sameLabels } from '../label-functions.ts';
-import { RANGE_FUNCTIONS } from '../windows/range-functions.ts';
+import { isLabelName, sameLabels } from '../label-functions.ts';
+import { FIGURES, withFigure } from '../native/figures.ts';
+import { SOME_RESETS } from '../native/notes.ts';
 import { checkHeld, seriesUnits, sizeOf, stepUnits, type Steps, type StepSeries } from '../samples.ts';
-import { type Aggregation, type Binary, type Call, type Expr, SET_OPERATORS, withoutParens } from '../syntax.ts';
+import {
+  type Aggregation,
+  type Binary,
+  type Call,
+  type Expr,
+  type Selector,
+  SET_OPERATORS,
+  withoutParens,
+} from '../syntax.ts';
 import { positionOf } from '../syntax-errors.ts';
+import type { AddWarning } from '../warnings.ts';
+import { withEdges } from '../windows/edges.ts';
+import { RANGE_FUNCTIONS } from '../windows/range-functions.ts';
 import { RangeEvaluator } from './ranges.ts';
 import { selected, selectionOf } from './selections.ts';
 
@@ -32,13 +38,23 @@ export class Evaluator {
   readonly #ranges: RangeEvaluator;
   /** The size of the intermediate results that are still needed, in values. In `a + b`, those of `a` are held while `b` is computed. */
   #heldValues = 0;
+  /** The number of functions such as `histogram_count` around the part that is being computed. */
+  #figures = 0;
 
   constructor(query: Query, lookbackMs: Millis) {
     const { text, warn } = query;
     this.#query = query;
     this.#lookbackMs = lookbackMs;
-    this.#note = (at, kind, message) => warn({ kind, message: `${message} (${positionOf(text, at)})` });
-    this.#ranges = new RangeEvaluator(query, this, this.#note);
+    const told = new Set<string>();
+    this.#note = (at, kind, message) => {
+      const key = `${at.from} ${message}`;
+      // As in Prometheus, a sum of counters warns of their resets only if its count or its sum is taken.
+      if (told.has(key) || told.size >= limits.promql.notesMax || (message === SOME_RESETS && this.#figures === 0))
+        return;
+      told.add(key);
+      warn({ kind, message: `${message} (${positionOf(text, at)})` });
+    };
+    this.#ranges = new RangeEvaluator(query, lookbackMs, this, this.#note);
   }
 
   /** @param grouping the aggregation that takes the result directly. */
@@ -73,44 +89,66 @@ export class Evaluator {
   *#computeVector(expr: Expr, steps: Steps, grouping?: Grouping): Evaluation<StepSeries[]> {
     switch (expr.type) {
       case 'selector':
-        return yield* selected(
-          { ...selectionOf(this.#query, expr, steps, 'value', this.#lookbackMs), grouping },
-          false,
-        );
+        return yield* this.#selector(expr, steps, grouping);
       case 'paren':
         return yield* this.vector(expr.expr, steps, grouping);
       case 'unary': {
         const series = yield* this.vector(expr.expr, steps);
-        return expr.op === '+' ? series : yield* mapValues(series, (value) => -value);
+        return expr.op === '+' ? series : yield* negated(series);
       }
       case 'aggregation':
         return yield* this.#aggregation(expr, steps);
       case 'binary':
         return yield* this.#binary(expr, steps);
       case 'call':
-        return yield* this.#call(expr, steps, grouping);
+        if (!Object.hasOwn(FIGURES, expr.fn)) return yield* this.#call(expr, steps, grouping);
+        return yield* this.#figure(expr, steps, grouping);
       default:
         throw new Error(`${expr.type} is not a vector`);
     }
   }
 
+  #selector(expr: Selector, steps: Steps, grouping?: Grouping, figure = ''): Evaluation<StepSeries[]> {
+    const isSmoothed = expr.edges === 'smoothed';
+    const plain = selectionOf(this.#query, expr, steps, withFigure(figure, 'value'), isSmoothed ? 0 : this.#lookbackMs);
+    const selection = isSmoothed ? withEdges(plain, 'smoothed', this.#lookbackMs) : plain;
+    return selected({ ...selection, grouping }, figure !== '', expr, this.#note);
+  }
+
   *#aggregation(expr: Aggregation, steps: Steps): Evaluation<StepSeries[]> {
     const { op, param } = expr;
     const text = param !== null && op === 'count_values' ? stringOf(param) : '';
+    if (param !== null && op === 'count_values' && !isLabelName(text))
+      throw invalidArgument(
+        'query',
+        `invalid label name ${this.#query.text.slice(param.from, param.to)} in count_values(): name the label for the values`,
+      );
     const numbers = param === null || op === 'count_values' ? NONE : yield* this.scalar(param, steps);
     if (op === 'quantile' && param !== null) checkQuantiles(numbers, param, this.#note);
     const series = yield* this.vector(expr.expr, steps, partOf(expr, largestK(numbers)));
-    return yield* aggregate(series, expr, steps.count, numbers, text);
+    return yield* aggregate(series, expr, steps.count, numbers, text, this.#note);
   }
 
   *#binary(expr: Binary, steps: Steps): Evaluation<StepSeries[]> {
     const { left, right, op } = expr;
     if (typeOf(left) === 'scalar')
-      return yield* withScalar(expr, yield* this.vector(right, steps), yield* this.scalar(left, steps), true);
+      return yield* withScalar(
+        expr,
+        yield* this.vector(right, steps),
+        yield* this.scalar(left, steps),
+        true,
+        this.#note,
+      );
     if (typeOf(right) === 'scalar')
-      return yield* withScalar(expr, yield* this.vector(left, steps), yield* this.scalar(right, steps), false);
+      return yield* withScalar(
+        expr,
+        yield* this.vector(left, steps),
+        yield* this.scalar(right, steps),
+        false,
+        this.#note,
+      );
     const sides = [yield* this.vector(left, steps), yield* this.vector(right, steps)] as const;
-    return yield* SET_OPERATORS.has(op) ? combineSets(expr, ...sides) : combine(expr, ...sides);
+    return yield* SET_OPERATORS.has(op) ? combineSets(expr, ...sides) : combine(expr, ...sides, this.#note);
   }
 
   *#computeScalar(expr: Expr, steps: Steps): Evaluation<Float64Array> {
@@ -137,6 +175,19 @@ export class Evaluator {
     }
   }
 
+  /** A function such as `histogram_count`. If it can, it runs where the samples are. */
+  *#figure(expr: Call, steps: Steps, grouping?: Grouping): Evaluation<StepSeries[]> {
+    const inner = withoutParens(expr.args[0] ?? expr);
+    this.#figures++;
+    let series: StepSeries[];
+    if (inner.type === 'selector') series = yield* this.#selector(inner, steps, grouping, expr.fn);
+    else if (inner.type === 'call' && Object.hasOwn(RANGE_FUNCTIONS, inner.fn))
+      series = yield* this.#ranges.overRange(inner, inner.fn, steps, grouping, expr.fn);
+    else series = yield* this.#call(expr, steps);
+    this.#figures--;
+    return series;
+  }
+
   *#call(expr: Call, steps: Steps, grouping?: Grouping): Evaluation<StepSeries[]> {
     const { fn, args } = expr;
     const [first] = args;
@@ -145,7 +196,12 @@ export class Evaluator {
     if (Object.hasOwn(RANGE_FUNCTIONS, fn)) return yield* this.#ranges.overRange(expr, fn, steps, grouping);
     const inner = first === undefined ? undefined : withoutParens(first);
     if (fn === 'timestamp' && inner?.type === 'selector')
-      return yield* selected(selectionOf(this.#query, inner, steps, 'timestamp', this.#lookbackMs), true);
+      return yield* selected(
+        selectionOf(this.#query, inner, steps, 'timestamp', this.#lookbackMs),
+        true,
+        inner,
+        this.#note,
+      );
 
     const texts = args.flatMap((arg) => (typeOf(arg) === 'string' ? [stringOf(arg)] : []));
     const scalars: Float64Array[] = [];

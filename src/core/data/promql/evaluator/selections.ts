@@ -1,12 +1,14 @@
 // Turns a selector such as `up{job="api"} offset 5m` into a selection (../select.ts), and asks the brokers for its series.
 import type { Millis } from '../../../base/ids.ts';
-import { mapped } from '../../../base/work.ts';
+import { each } from '../../../base/work.ts';
 import type { Grouping } from '../aggregate.ts';
 import type { Evaluation, Query } from '../evaluate.ts';
 import { dropNames } from '../label-functions.ts';
+import { tellNotes } from '../native/notes.ts';
 import { METADATA_LABELS, type Steps, type StepSeries } from '../samples.ts';
 import type { Selection } from '../select.ts';
-import type { Selector, Shift } from '../syntax.ts';
+import type { Selector, Shift, SourceRange } from '../syntax.ts';
+import type { AddWarning } from '../warnings.ts';
 
 type QuerySpan = Pick<Query, 'startMs' | 'endMs'>;
 
@@ -28,12 +30,25 @@ export function selectionOf(
   return { matchers, fn, parameters, rangeMs, offsetMs, atMs: atOf(query, selector), steps };
 }
 
-/** Yields the selection, and returns its series. @param dropsName true if the result has no metric name, as that of `rate`. */
-export function* selected(selection: Selection, dropsName: boolean): Evaluation<StepSeries[]> {
+/**
+ * Yields the selection, and returns its series.
+ * @param dropsName true if the result has no metric name, as that of `rate`.
+ * @param place the part of the query that the notes of the brokers are about.
+ */
+export function* selected(
+  selection: Selection,
+  dropsName: boolean,
+  place: SourceRange,
+  warn: AddWarning,
+): Evaluation<StepSeries[]> {
   const found = yield dropsName ? { ...selection, grouping: groupingWithoutNames(selection) } : selection;
-  const series = yield* mapped(found, 10, ({ labels, values, has, counts }) =>
-    counts === undefined ? { labels, values, has } : { labels, values, has, counts },
-  );
+  const series: StepSeries[] = [];
+  yield* each(found, 10, ({ labels, values, has, counts, histograms, notes }) => {
+    if (notes !== undefined) tellNotes(notes, labels['__name__'], place, warn);
+    if (notes !== undefined && !has.includes(1)) return;
+    const one = counts === undefined ? { labels, values, has } : { labels, values, has, counts };
+    series.push(histograms === undefined ? one : { histograms, ...one });
+  });
   return dropsName ? yield* dropNames(series) : series;
 }
 

@@ -65,9 +65,9 @@ export class DurationReader {
       case 'DurationRange':
         return this.#times.rangeMs / 1000;
       case 'DurationMinOf':
-        return Math.min(left, right);
+        return right < left || Number.isNaN(left) ? right : left;
       case 'DurationMaxOf':
-        return Math.max(left, right);
+        return right > left || Number.isNaN(left) ? right : left;
       default:
     }
     const operator = second === undefined ? '' : source.textOf(second);

@@ -1,7 +1,6 @@
 // Reads a binary operation such as `a / on (job) group_left b`, and repairs the precedence where the grammar gets it wrong.
 import { promqlNumber } from '../literals.ts';
-import { type Binary, COMPARISONS, type Expr, type Matching, SET_OPERATORS } from '../syntax.ts';
-import { unsupported } from '../syntax-errors.ts';
+import { type Binary, COMPARISONS, type Expr, type Matching, SET_OPERATORS, TRIMS } from '../syntax.ts';
 import { children, type Node, type Source } from './nodes.ts';
 
 /** A binary operation whose operands, `first` and `last`, are not read yet. */
@@ -18,7 +17,6 @@ export function operationOf(source: Source, node: Node): Operation {
   if (first === undefined || operator === undefined || last === undefined)
     throw source.errorAt(node, 'an operand is missing');
   const op = source.textOf(operator).toLowerCase();
-  if (op === '</' || op === '>/') throw unsupported(`the operator ${op}`);
   const matching = matchingOf(source, node);
   const bool = node.getChild('BoolModifier') !== null;
   if (bool && !COMPARISONS.has(op))
@@ -66,7 +64,14 @@ export function binaryOf(source: Source, operation: Operation, left: Expr, right
 }
 
 /** From the loosest to the tightest. A sign binds like `*`. */
-const PRECEDENCE = [['or'], ['and', 'unless'], [...COMPARISONS], ['+', '-'], ['*', '/', '%', 'atan2'], ['^']];
+const PRECEDENCE = [
+  ['or'],
+  ['and', 'unless'],
+  [...COMPARISONS, ...TRIMS],
+  ['+', '-'],
+  ['*', '/', '%', 'atan2', 'bitand', 'bitor', 'bitxor'],
+  ['^'],
+];
 const rankOf = (op: string): number => PRECEDENCE.findIndex((ops) => ops.includes(op));
 
 /** The grammar reads `a + b offset 5m * 2` as `(a + b offset 5m) * 2`. This moves the operator to the operand that it binds. */

@@ -4,11 +4,11 @@ import { limits } from '../../../base/limits.ts';
 import type { Work } from '../../../base/work.ts';
 import { promqlNumber } from '../literals.ts';
 import type { Aggregation, Expr, Shift } from '../syntax.ts';
-import { tooDeep, unsupported } from '../syntax-errors.ts';
+import { tooDeep } from '../syntax-errors.ts';
 import { DurationReader, type QueryTimes } from './durations.ts';
 import { children, type Node, onlyChild, Source } from './nodes.ts';
 import { binaryOf, operationOf } from './operators.ts';
-import { fixedTimeOf, selectorOf, withRange, withShift } from './selectors.ts';
+import { fixedTimeOf, selectorOf, withModifier, withRange, withShift } from './selectors.ts';
 
 export function createReader(text: string, times: QueryTimes): TreeReader {
   return new TreeReader(new Source(text), times);
@@ -92,7 +92,7 @@ class TreeReader {
         return aggregationOf(source, node, yield* this.#readAll(node.getChild('FunctionCallBody')));
       case 'AnchoredExpr':
       case 'SmoothedExpr':
-        throw unsupported(`the modifier ${node.name === 'AnchoredExpr' ? 'anchored' : 'smoothed'}`);
+        return withModifier(source, node, yield* this.read(onlyChild(node)));
       default:
         throw source.errorAt(node, `unexpected ${JSON.stringify(source.textOf(node))}`);
     }

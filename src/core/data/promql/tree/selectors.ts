@@ -1,6 +1,8 @@
-// Reads a selector such as `up{job="api"}`, and the suffixes that may follow it: a range (`[5m]`), `offset` and `@`.
+// Reads a selector such as `up{job="api"}`, and the suffixes that may follow it: a range (`[5m]`), `anchored` or `smoothed`, `offset` and `@`.
 import type { Millis } from '../../../base/ids.ts';
 import { mapped, type Work } from '../../../base/work.ts';
+import { hostMetrics } from '../../model/host-metrics.ts';
+import { promqlName } from '../../prometheus/names.ts';
 import { promqlNumber } from '../literals.ts';
 import type { Expr, Matcher, Selector, Shift, Subquery } from '../syntax.ts';
 import { children, type Node, onlyChild, type Source } from './nodes.ts';
@@ -10,6 +12,7 @@ export function* selectorOf(source: Source, node: Node): Work<Selector> {
   const list = node.getChild('LabelMatchers');
   const matchers = list === null ? [] : yield* mapped(children(list), 500, (child) => matcherOf(source, child));
   if (name !== null) {
+    checkName(source, name);
     const twice = matchers.find(({ label }) => label === '__name__');
     if (twice !== undefined)
       throw source.errorAt(
@@ -19,6 +22,18 @@ export function* selectorOf(source: Source, node: Node): Work<Selector> {
     matchers.unshift({ label: '__name__', op: '=', value: source.textOf(name) });
   }
   return { type: 'selector', matchers, offsetMs: 0, at: null, from: node.from, to: node.to };
+}
+
+/** The dotted name of an agent's metric is valid PromQL, but it would find nothing. */
+function checkName(source: Source, node: Node): void {
+  const metric = source.textOf(node);
+  const own = metric.includes('.') ? Object.entries(hostMetrics).find(([name]) => name === metric) : undefined;
+  if (own === undefined) return;
+  const name = promqlName({ metric, ...own[1] });
+  throw source.errorAt(
+    node,
+    `in PromQL, ${metric} is called ${name}. For a series that was sent with the dots, write {"${metric}"}`,
+  );
 }
 
 function matcherOf(source: Source, node: Node): Matcher {
@@ -53,6 +68,24 @@ export function withShift(source: Source, node: Node, expr: Expr, shift: Partial
     throw source.errorAt(
       node,
       `${name} must be preceded by an instant vector selector or range vector selector or a subquery`,
+    );
+  });
+}
+
+/** Applies `anchored` or `smoothed` to the selector at the end of `expr`. */
+export function withModifier(source: Source, node: Node, expr: Expr): Expr {
+  const edges = node.name === 'AnchoredExpr' ? 'anchored' : 'smoothed';
+  function apply(selector: Selector): Selector {
+    if ((selector.edges ?? edges) !== edges)
+      throw source.errorAt(node, 'anchored and smoothed modifiers cannot be used together');
+    return { ...selector, edges };
+  }
+  return withLast(expr, (inner) => {
+    if (inner.type === 'selector') return apply(inner);
+    if (inner.type === 'range') return { ...inner, selector: apply(inner.selector) };
+    throw source.errorAt(
+      node,
+      `${edges} modifier must follow a selector, as in x[5m] ${edges}; subqueries cannot have it`,
     );
   });
 }

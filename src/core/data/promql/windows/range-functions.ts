@@ -21,7 +21,7 @@ export interface Window {
 }
 
 /** `parameter` and `second` are the scalar arguments, if there are any. @returns undefined if the window has too few samples. */
-type WindowFunction = (window: Window, parameter: number, second: number) => number | undefined;
+export type WindowFunction = (window: Window, parameter: number, second: number) => number | undefined;
 
 const seconds = (ms: Millis): number => ms / 1000;
 const at = (numbers: Float64Array, index: number): number => numbers[index] as number;
@@ -142,7 +142,7 @@ function countWhere({ values, from, to }: Window, differs: (value: number, befor
   return count;
 }
 
-const isChange = (value: number, before: number): boolean =>
+export const isChange = (value: number, before: number): boolean =>
   value !== before && !(Number.isNaN(value) && Number.isNaN(before));
 
 /** The index of the highest sample, or of the lowest if `sign` is -1. In a tie, the last one wins. */
@@ -233,7 +233,9 @@ const UNITS: Readonly<Record<string, number>> = {
   ...{ quantile_over_time: 10, mad_over_time: 20 },
 };
 
-export const unitsPerSample = (fn: string): number => (Object.hasOwn(RANGE_FUNCTIONS, fn) ? (UNITS[fn] ?? 1) : 0);
+/** A name with a space has a modifier (edges.ts). */
+export const unitsPerSample = (fn: string): number =>
+  Object.hasOwn(RANGE_FUNCTIONS, fn) ? (UNITS[fn] ?? 1) : Number(fn.includes(' '));
 
 /** These return samples as they are, so the series keep their names. */
 export const KEEPS_NAME: ReadonlySet<string> = new Set(['first_over_time', 'last_over_time']);
