@@ -68,6 +68,9 @@ import { reportFromOtlp } from '../../src/core/data/protocols/otlp-metrics.ts';
 import { decodeOtlp, measureOtlp } from '../../src/core/data/protocols/otlp-request.ts';
 import { reportFromRemoteWrite } from '../support/remote-write.ts';
 import { visitSamples } from '../../src/core/data/protocols/float-chunks.ts';
+import { readHistograms } from '../../src/core/data/protocols/histogram-chunks.ts';
+import { encodeHistograms } from '../../src/core/data/protocols/encode-histograms.ts';
+import { HISTOGRAM_CHUNKS } from '../support/histogram-chunks.ts';
 import { readFrames } from '../../src/core/data/protocols/remote-read.ts';
 import { invalidArgument } from '../../src/core/base/errors.ts';
 import { MalformedMessage } from '../../src/core/data/protocols/wire-reader.ts';
@@ -267,6 +270,25 @@ function readRemoteRead(bytes: Uint8Array): void {
     throw error instanceof MalformedMessage ? invalidArgument('body', error.message) : error;
   }
 }
+
+/** The first byte is the type of the chunk, and the third one its count. */
+function readHistogramChunk(bytes: Uint8Array): void {
+  try {
+    const chunk = {
+      encoding: 'histogram',
+      type: bytes[0] ?? 0,
+      samples: bytes[2] ?? 0,
+      data: bytes.subarray(1),
+    } as const;
+    encodeHistograms(readHistograms(chunk));
+  } catch (error) {
+    throw error instanceof MalformedMessage ? invalidArgument('body', error.message) : error;
+  }
+}
+const histogramChunks = Object.values(HISTOGRAM_CHUNKS)
+  .flat()
+  .map(([type, hex]) => Buffer.from(`0${type}${hex}`, 'hex'));
+
 const inspected = describeContainer('a'.repeat(64), 'web', NOW);
 const containerLog = Buffer.from('\x01\0\0\0\0\0\0\x1b2023-11-14T22:13:20Z panic\n');
 
@@ -437,6 +459,7 @@ export const networkParsers: readonly Parser[] = [
   ofBytes('remote write', variantsOf(prometheus.WriteRequest, [remoteWriteRequest]), (bytes) => readWrite(bytes, 1)),
   ofBytes('remote write 2.0', variantsOf(prometheus.v2.Request, [remoteWrite2Request]), (bytes) => readWrite(bytes, 2)),
   ofBytes('remote read', [readFrame], readRemoteRead),
+  ofBytes('chunks of native histograms', histogramChunks, readHistogramChunk),
   ofBytes('compressed remote write', [compressSnappy(remoteWriteRequest)], (bytes) => {
     try {
       if (snappyLength(bytes) !== uncompressSnappy(bytes).length) throw new Error('Snappy has given another length');

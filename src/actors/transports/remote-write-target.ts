@@ -11,6 +11,9 @@ import { beginningOf, type HttpOptions, httpRequest, retryAfterOf } from './outg
 const ANSWER_SHOWN = 200;
 /** These statuses are about the address, the login or the load. The rows themselves may be accepted later. */
 const RETRIED: ReadonlySet<number> = new Set([401, 403, 404, 405, 407, 408, 429]);
+/** It accepts them in any version. Its answers have the header `X-Server-Hostname`. */
+const VICTORIA_METRICS =
+  'the receiver seems to be VictoriaMetrics, which does not store them as they are. It makes NAME_bucket, NAME_count and NAME_sum of them, and its older versions drop them';
 const HEADERS = {
   'content-type': 'application/x-protobuf',
   'content-encoding': 'snappy',
@@ -37,13 +40,16 @@ export function openRemoteWriteTarget(url: string, given: Partial<HttpOptions> =
         throw unavailable(`no response (${describeError(error)})`);
       });
       const answer = (await beginningOf(response, ANSWER_SHOWN)).trim();
-      if (response.status >= 200 && response.status < 300) return;
+      if (response.status >= 200 && response.status < 300)
+        return response.headers['x-server-hostname'] === undefined ? '' : VICTORIA_METRICS;
       if (response.status < 400)
         throw unavailable(
           `it has moved to ${response.headers.location ?? 'another address'}: use this address with --remote-write`,
         );
       const reason = `HTTP ${response.status}: ${answer}`;
-      throw response.status >= 500 || RETRIED.has(response.status)
+      // Prometheus answers with 500 if it takes no native histograms, or finds one invalid. Another attempt would only hold up all samples.
+      const refusesHistograms = response.status === 500 && /\bhistograms?\b/i.test(answer);
+      throw (response.status >= 500 && !refusesHistograms) || RETRIED.has(response.status)
         ? unavailable(reason, retryAfterOf(response))
         : invalidArgument('body', reason);
     },

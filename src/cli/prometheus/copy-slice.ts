@@ -3,21 +3,26 @@
 //   remote read ─▶ chunks ─▶ the samples that are wanted ─▶ bodies of remote write ─▶ Import, a few at a time
 //                                  └─▶ the figures of hosts ─────────────────▲
 import { compressSnappy } from '../../actors/base/stores/snappy.ts';
-import { writeVarint } from '../../core/base/varint.ts';
 import { COUNTER_NAMES } from '../../core/data/host-figures/derived.ts';
 import type { Millis } from '../../core/base/ids.ts';
 import { limits } from '../../core/base/limits.ts';
 import { prometheus } from '../../core/data/proto/proto.ts';
-import { type Chunk, visitSamples } from '../../core/data/protocols/float-chunks.ts';
+import type { Chunk } from '../../core/data/protocols/chunk-bits.ts';
+import type { TimedHistogram } from '../../core/data/protocols/encode-histograms.ts';
+import { visitSamples } from '../../core/data/protocols/float-chunks.ts';
+import { readHistograms } from '../../core/data/protocols/histogram-chunks.ts';
 import { MalformedMessage } from '../../core/data/protocols/wire-reader.ts';
+import { Body } from './import-body.ts';
 import { ImportFigures } from './import-figures.ts';
-import { isWithin, LOOKBACK_MS, type OwnScrapes } from './own-scrapes.ts';
+import { isWithin, LOOKBACK_MS, ownHistograms, type OwnScrapes } from './own-scrapes.ts';
 import { COUNTERS, instancesToMend, readStored } from './stored-counters.ts';
 import type { Api, Import, Labels, Prometheus } from './systems.ts';
 
 /** What an import has done. A resumed one goes on with the counts of the earlier run. */
 export interface Tally {
   samples: number;
+  /** The native histograms among them. */
+  histograms: number;
   /** Samples of times in which vedette has scraped their target itself. */
   scrapedByVedette: number;
   /** By the reason. `examples` are names of metrics, or the brokers' messages. */
@@ -39,6 +44,7 @@ export interface SliceCopy {
   /** Notes instances whose derived counters must be checked at the end (mend-counters.ts). */
   readonly willMend: (instances: readonly string[]) => void;
   readonly tally: Tally;
+  readonly skipsHistograms: boolean;
   /** A request is sent when it has this size. */
   readonly requestBytes: number;
 }
@@ -51,6 +57,8 @@ export const exitCodeOf = (reasons: readonly string[], skipsHistograms: boolean)
 
 const { requestsAtOnce } = limits.imports;
 const EXAMPLES_MAX = 100;
+/** A chunk of large histograms would not fit into a request. */
+const HISTOGRAMS_AT_ONCE = 30;
 
 /** Where series have an external label themselves, with the same value, only a read of their own tells them from the others. */
 export async function passesWithout(external: Labels, { api }: Prometheus): Promise<Pass[]> {
@@ -78,15 +86,17 @@ function leaveOut({ leftOut }: Tally, reason: string, samples: number, example: 
 /** Both ends are inclusive. When it resolves, a quorum has all samples on disk. */
 export async function copySlice(copy: SliceCopy, startMs: Millis, endMs: Millis) {
   const { own, store, tally, requestBytes } = copy;
+  const isInSlice = (time: Millis) => time >= startMs && time <= endMs;
   const sending: Promise<void>[] = [];
   // The built-in rules would take newer figures for current ones.
   const figures = new ImportFigures(Date.now() - LOOKBACK_MS);
   await addLead(copy, figures, startMs);
   let body = new Body();
   async function send(waitingMax: number): Promise<void> {
-    if (body.length > 0) {
-      const sent = store(body.finish()).then(({ stored, rejected, reason }) => {
-        tally.samples += stored;
+    if (body.weight > 0) {
+      const sent = store(body.finish()).then(({ stored, histograms, rejected, reason }) => {
+        tally.samples += stored + histograms;
+        tally.histograms += histograms;
         if (rejected > 0) leaveOut(tally, 'the brokers refused them', rejected, reason);
       });
       // Its failure is thrown when its turn comes.
@@ -97,21 +107,41 @@ export async function copySlice(copy: SliceCopy, startMs: Millis, endMs: Millis)
     while (sending.length > waitingMax) await sending.shift();
   }
 
+  function read(labels: Labels, chunk: Chunk, decode: () => void): void {
+    const reason = readChunk(chunk, decode);
+    if (reason !== null) leaveOut(tally, reason, chunk.samples, labels['__name__'] ?? '');
+  }
+
+  const ownOfHistogram = ownHistograms(copy.vedette, startMs, endMs);
+  async function copyHistograms(labels: Labels, encoded: Uint8Array, chunk: Chunk): Promise<void> {
+    if (copy.skipsHistograms) return leaveOut(tally, NATIVE_HISTOGRAMS, chunk.samples, labels['__name__'] ?? '');
+    let all: TimedHistogram[] = [];
+    read(labels, chunk, () => (all = readHistograms(chunk).filter(([time]) => isInSlice(time))));
+    const spans = own(labels);
+    const histogramSpans = spans && (await ownOfHistogram(labels));
+    const wanted = all.filter(([time]) => !isWithin(spans, time) || !isWithin(histogramSpans, time));
+    tally.scrapedByVedette += all.length - wanted.length;
+    for (let at = 0; at < wanted.length; at += HISTOGRAMS_AT_ONCE) {
+      body.addHistograms(encoded, wanted.slice(at, at + HISTOGRAMS_AT_ONCE));
+      if (body.weight >= requestBytes) await send(requestsAtOnce - 1);
+    }
+  }
+
   try {
     for await (const { labels, encoded, chunks } of seriesOf(copy, startMs, endMs)) {
       const spans = own(labels);
       const input = figures.inputOf(labels);
       const take = (time: Millis, value: number) => {
-        if (time < startMs || time > endMs) return false;
+        if (!isInSlice(time)) return false;
         const isOwn = isWithin(spans, time);
         if (isOwn) tally.scrapedByVedette++;
         else input?.(time, value);
         return !isOwn;
       };
       for (const chunk of chunks) {
-        const reason = readChunk(chunk, () => body.add(encoded, chunk, take));
-        if (reason !== null) leaveOut(tally, reason, chunk.samples, labels['__name__'] ?? '');
-        if (body.length >= requestBytes) await send(requestsAtOnce - 1);
+        if (chunk.encoding === 'histogram') await copyHistograms(labels, encoded, chunk);
+        else read(labels, chunk, () => body.add(encoded, chunk, take));
+        if (body.weight >= requestBytes) await send(requestsAtOnce - 1);
       }
     }
     await send(0);
@@ -140,7 +170,7 @@ async function addLead(copy: SliceCopy, figures: ImportFigures, startMs: Millis)
   for await (const { labels, chunks } of seriesOf(copy, startMs - LOOKBACK_MS, startMs - 1, counters)) {
     const input = figures.inputOf(labels);
     if (input === null) continue;
-    for (const chunk of chunks)
+    for (const chunk of chunks.filter(({ encoding }) => encoding !== 'histogram'))
       readChunk(chunk, () =>
         visitSamples(chunk, (time, high, low) => {
           bits.setUint32(0, high);
@@ -165,7 +195,6 @@ async function storeFigures(
 
 /** Returns the reason why the chunk is left out; null if `read` has succeeded. */
 function readChunk(chunk: Chunk, read: () => void): string | null {
-  if (chunk.encoding === 'histogram') return NATIVE_HISTOGRAMS;
   if (chunk.encoding === 'unknown') return 'their chunks have an encoding that is newer than this vedette';
   try {
     read();
@@ -173,54 +202,5 @@ function readChunk(chunk: Chunk, read: () => void): string | null {
   } catch (error) {
     if (error instanceof MalformedMessage) return 'their chunks are damaged';
     throw error;
-  }
-}
-
-/** A sample is | tag | length | tag | value (8) | tag | time (6) |. Six bytes hold any time up to the year 2109. */
-const SAMPLE_BYTES = 18;
-const [LENGTH_BYTES, TIME_BYTES] = [4, 6];
-/** | length (4) | the tag of a long literal | its length - 1 (4) | */
-const SNAPPY_BYTES = 9;
-
-/** A WriteRequest in Snappy's format, as one literal. Compressing it would take longer than sending it through a local network. */
-class Body {
-  #bytes = Buffer.allocUnsafe(limits.imports.requestBytes + 64 * 1024);
-  #at = SNAPPY_BYTES;
-
-  get length(): number {
-    return this.#at - SNAPPY_BYTES;
-  }
-
-  /** Each chunk becomes a TimeSeries of its own. @param take returns false for a sample that is left out. */
-  add(labels: Uint8Array, chunk: Chunk, take: (time: Millis, value: number) => boolean): void {
-    const start = this.#at + 1 + LENGTH_BYTES;
-    const endMax = start + labels.length + chunk.samples * SAMPLE_BYTES;
-    if (endMax > this.#bytes.length) this.#bytes = Buffer.concat([this.#bytes], endMax);
-    const bytes = this.#bytes;
-    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-    let at = start + labels.length;
-    visitSamples(chunk, (time, high, low) => {
-      bytes[at] = 0x12;
-      bytes[at + 1] = SAMPLE_BYTES - 2;
-      bytes[at + 2] = 0x09;
-      view.setUint32(at + 3, low, true);
-      view.setUint32(at + 7, high, true);
-      if (!take(time, view.getFloat64(at + 3, true))) return;
-      bytes[at + 11] = 0x10;
-      writeVarint(bytes, at + 12, time, TIME_BYTES);
-      at += SAMPLE_BYTES;
-    });
-    if (at === start + labels.length) return;
-    bytes[this.#at] = 0x0a;
-    writeVarint(bytes, this.#at + 1, at - start, LENGTH_BYTES);
-    bytes.set(labels, start);
-    this.#at = at;
-  }
-
-  finish(): Uint8Array {
-    writeVarint(this.#bytes, 0, this.length, LENGTH_BYTES);
-    this.#bytes[LENGTH_BYTES] = 63 << 2;
-    this.#bytes.writeUInt32LE(this.length - 1, LENGTH_BYTES + 1);
-    return this.#bytes.subarray(0, this.#at);
   }
 }

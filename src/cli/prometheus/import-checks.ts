@@ -17,14 +17,17 @@ export interface Range {
 const PROBE_MS = 10 * MINUTE_MS;
 /** The count, the first sample, and the first step. */
 const CHUNK_HEAD_BYTES = 19;
+/** The size of native histograms in the files, for each byte in Prometheus. Each bucket is a series of its own there. */
+const HISTOGRAM_FACTOR = 3;
 
 /** Estimates the size of the files from three short ranges. The brokers watch the real size. */
-async function estimateBytes(from: Prometheus, { fromMs, toMs }: Range): Promise<number> {
-  if (toMs - fromMs <= HOUR_MS) return bytesOf(from, fromMs, toMs);
+async function estimateBytes(from: Prometheus, { fromMs, toMs }: Range, values: Values): Promise<number> {
+  const histogramFactor = values.switch('skip-native-histograms') ? 0 : HISTOGRAM_FACTOR;
+  if (toMs - fromMs <= HOUR_MS) return bytesOf(from, fromMs, toMs, histogramFactor);
   let bytes = 0;
   for (const share of [1 / 6, 3 / 6, 5 / 6]) {
     const startMs = Math.round(fromMs + share * (toMs - fromMs));
-    bytes += await bytesOf(from, startMs, startMs + PROBE_MS - 1);
+    bytes += await bytesOf(from, startMs, startMs + PROBE_MS - 1, histogramFactor);
   }
   return (bytes * (toMs - fromMs)) / (3 * PROBE_MS);
 }
@@ -33,12 +36,13 @@ async function estimateBytes(from: Prometheus, { fromMs, toMs }: Range): Promise
  * A sample takes about as much as in Prometheus, and the rollup of a minute about as much as three samples. Prometheus cuts its chunks to the
  * range, so the first sample of each says nothing about their compression.
  */
-async function bytesOf(from: Prometheus, startMs: Millis, endMs: Millis): Promise<number> {
+async function bytesOf(from: Prometheus, startMs: Millis, endMs: Millis, histogramFactor: number): Promise<number> {
   let bytes = 0;
   for await (const { chunks } of from.read(startMs, endMs)) {
     let samples = 0;
     let packed = 0;
     let packedSamples = 0;
+    for (const { encoding, data } of chunks) if (encoding === 'histogram') bytes += histogramFactor * data.length;
     for (const chunk of chunks.filter(({ encoding }) => encoding !== 'histogram')) {
       samples += chunk.samples;
       packed += Math.max(0, chunk.data.length - CHUNK_HEAD_BYTES);
@@ -76,7 +80,7 @@ export async function checkCluster(values: Values, status: vedette.v1.ClusterSta
   }
   checkRemoved(values, Math.max(0, ...all.map(({ retention }) => retention.removedBeforeMs ?? 0)), range);
   const limited = all.filter(({ retention }) => (retention.bytesMax ?? 0) > 0);
-  const estimate = limited.length === 0 ? 0 : await estimateBytes(from, range);
+  const estimate = limited.length === 0 ? 0 : await estimateBytes(from, range, values);
   for (const broker of limited) {
     const held = status.shards.filter(({ replicas }) => found.length === 0 || replicas?.includes(broker.id));
     checkSize(broker, Math.round((estimate * held.length) / status.shards.length), spanMs);

@@ -38,7 +38,7 @@ export const importCommand: Command = {
     'accept-estimates': {
       help: 'also import into a time whose samples retention has removed; queries of it give estimates',
     },
-    'skip-native-histograms': { help: 'exit with 0 although native histograms are left out; they cannot be imported' },
+    'skip-native-histograms': { help: 'leave native histograms out; that does not make the exit code 1' },
   },
   async run(values) {
     const client = adminClientOf(values);
@@ -48,9 +48,7 @@ export const importCommand: Command = {
       const reasons = result.leftOut.map(({ reason }) => reason);
       const skipsHistograms = values.switch('skip-native-histograms');
       if (reasons.includes(NATIVE_HISTOGRAMS) && !skipsHistograms)
-        hint(
-          'The import has reached its end, but the past of the native histograms stays only in Prometheus. If you do not need it, --skip-native-histograms makes the exit code 0.',
-        );
+        hint('The run that this one has continued left native histograms out. To copy them, run this command again.');
       return exitCodeOf(reasons, skipsHistograms);
     } finally {
       client.close();
@@ -91,12 +89,14 @@ async function runImport(values: Values, client: AdminClient) {
   const toMs = Math.max(fromMs, isWatched ? now - LOOKBACK_MS : now);
 
   if (earlier !== null) hint(`An earlier import stopped at ${timeText(earlier.nextMs)}. This one continues it.`);
-  const tally: Tally = earlier?.tally ?? { samples: 0, scrapedByVedette: 0, leftOut: {} };
+  const tally: Tally = { samples: 0, histograms: 0, scrapedByVedette: 0, leftOut: {}, ...earlier?.tally };
   const range = { fromMs: earlier?.fromMs ?? fromMs, toMs };
   const samplesBefore = tally.samples;
   const toMend = new Map(saved?.toMend?.map((instance) => [instance, range.fromMs]));
   const vedette = vedetteApi(client);
-  await copyAll({ from, passes, store, tally, toMend, vedette, file, requestBytes }, range, earlier?.nextMs ?? fromMs);
+  const skipsHistograms = values.switch('skip-native-histograms');
+  const copy = { from, passes, store, tally, toMend, vedette, file, requestBytes, skipsHistograms };
+  await copyAll(copy, range, earlier?.nextMs ?? fromMs);
   if (toMend.size > 0)
     await mend(client, { instances: [...toMend.keys()], fromMs: Math.min(...new Set(toMend.values())) }).catch(
       (error: unknown) =>
@@ -105,7 +105,10 @@ async function runImport(values: Values, client: AdminClient) {
   file.remove();
   const seconds = (Date.now() - now) / 1000;
   return {
-    ...{ ...range, resumedAtMs: earlier?.nextMs ?? null, samples: tally.samples },
+    ...range,
+    resumedAtMs: earlier?.nextMs ?? null,
+    samples: tally.samples,
+    histograms: tally.histograms,
     scrapedByVedette: tally.scrapedByVedette,
     leftOut: Object.entries(tally.leftOut).map(([reason, counted]) => ({ reason, ...counted })),
     ...{ seconds, samplesPerSecond: Math.round((tally.samples - samplesBefore) / seconds) },
@@ -168,10 +171,12 @@ async function copyWithRetries(copy: Omit<SliceCopy, 'own'>, startMs: Millis, en
 }
 
 function resultText(result: Result): string {
-  const { fromMs, toMs, resumedAtMs, samples, scrapedByVedette, leftOut, seconds, samplesPerSecond } = result;
+  const { fromMs, toMs, resumedAtMs, samples, histograms, scrapedByVedette, leftOut, seconds, samplesPerSecond } =
+    result;
   const took = `${resumedAtMs === null ? ' in' : '. This run took'} ${ageText(1000 * seconds)}, ${numberText(samplesPerSecond)} a second`;
   const lines = [
     `Imported ${numberText(samples)} samples from ${timeText(fromMs)} to ${timeText(toMs)}${took}.`,
+    ...(histograms === 0 ? [] : [`${numberText(histograms)} of them are native histograms.`]),
     ...(scrapedByVedette === 0
       ? []
       : [

@@ -3,7 +3,7 @@ import { cached } from '../../core/base/cached.ts';
 import type { Millis } from '../../core/base/ids.ts';
 import { labelsText } from '../../core/data/promql/samples.ts';
 import { MINUTE_MS } from '../../core/base/text/units.ts';
-import { type Api, type Labels, samplesOf } from './systems.ts';
+import { type Api, type Labels, type ResultSeries, samplesOf } from './systems.ts';
 
 /** Both ends are inclusive. */
 type Span = [fromMs: Millis, toMs: Millis];
@@ -49,4 +49,31 @@ export async function ownScrapes(
   // The result of a rule may keep the job and the instance, but it is not scraped.
   const recorded = new Set(groups.flatMap(({ rules }) => rules.map(({ name }) => name)));
   return (labels) => (recorded.has(labels['__name__'] ?? '') ? undefined : spans.get(targetOf(labels)));
+}
+
+/**
+ * Gives the spans in which vedette's own scrapes have a native histogram, to within a minute. An agent may scrape a target without them.
+ * It keeps one answer, because Prometheus sends the series of a metric one after the other.
+ */
+export function ownHistograms(vedette: Api, startMs: Millis, endMs: Millis) {
+  let last: { readonly name: string; readonly spans: ReadonlyMap<string, Span[]> } | null = null;
+
+  async function spansOf(name: string): Promise<Map<string, Span[]>> {
+    // Where vedette has scraped, no `up` is imported. So its times tell own histograms from those of an earlier import.
+    const query = `timestamp({__name__=${JSON.stringify(name)}}) == on (job, instance) group_left max by (job, instance) (timestamp(up))`;
+    const range = { start: `${startMs / 1000}`, end: `${(endMs + MINUTE_MS) / 1000}`, step: '60' };
+    const { data } = await vedette<{ result: ResultSeries[] }>('query_range', { query, ...range });
+    const spans = new Map<string, Span[]>();
+    for (const { metric, values = [] } of data.result)
+      spans.set(
+        labelsText(metric),
+        values.map(([seconds]) => [1000 * seconds - MINUTE_MS, 1000 * seconds + MINUTE_MS]),
+      );
+    return spans;
+  }
+
+  return async ({ __name__: name = '', ...labels }: Labels): Promise<readonly Span[] | undefined> => {
+    if (last?.name !== name) last = { name, spans: await spansOf(name) };
+    return last.spans.get(labelsText(labels));
+  };
 }

@@ -122,6 +122,17 @@ test('remote write reaches a port that fetch refuses, and keeps its connection u
   server.close().closeAllConnections();
 });
 
+test('remote write tries again after the status 500, unless the receiver says that it refuses native histograms', async () => {
+  const answers = ['native histograms are disabled', 'no space left for http_histogram_bucket'];
+  const server = createServer((request, response) =>
+    request.resume().on('end', () => response.writeHead(500).end(answers.shift())),
+  );
+  const target = openRemoteWriteTarget(`http://${await listen(server)}/write`);
+  for (const code of ['INVALID_ARGUMENT', 'UNAVAILABLE'])
+    await assert.rejects(target.send(new Uint8Array(1)), { code });
+  server.close().closeAllConnections();
+});
+
 test('a far server is reached, although its other address fails first', async () => {
   const port = await startSite();
   const connect = Reflect.get(Socket.prototype, 'connect') as (...all: unknown[]) => Socket;

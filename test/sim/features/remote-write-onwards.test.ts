@@ -10,7 +10,12 @@ import { cached } from '../../../src/core/base/cached.ts';
 import { invalidArgument, unavailable } from '../../../src/core/base/errors.ts';
 import type { SeriesDefinition } from '../../../src/core/data/model/frame.ts';
 import type { WriteFilter } from '../../../src/core/data/protocols/encode-write-request.ts';
+import type { NativeHistogram } from '../../../src/core/data/histograms/native-histogram.ts';
+import { prometheus } from '../../../src/core/data/proto/proto.ts';
+import { histogramFromMessage, isStaleMessage } from '../../../src/core/data/protocols/histogram-message.ts';
 import { STALE, timeAt } from '../../../src/core/data/series/sample-record.ts';
+import { HISTOGRAM_SERIES } from '../../support/histogram-chunks.ts';
+import { histogramOf, sentAt } from '../../support/native-histograms.ts';
 import { reportFromRemoteWrite } from '../../support/remote-write.ts';
 import { hostRows, sampleRecord } from '../../support/rows.ts';
 import { allReady, commit } from '../../support/scenes.ts';
@@ -19,13 +24,55 @@ import { tempDirectory } from '../../support/temp.ts';
 const gauge = (metric: string): SeriesDefinition => ({ metric, labels: {}, unit: '', kind: 'gauge' });
 const [A, B] = [gauge('a'), gauge('b')];
 
+type Sent = readonly [time: number, value: number | NativeHistogram | null];
+
+/** The record that a broker makes of a remote write with these samples of one series. */
+function recordsOf(name: string, samples: readonly Sent[], job = 'shop') {
+  const labels = Object.entries({ __name__: name, instance: 'h', job }).map(([label, value]) => ({
+    name: label,
+    value,
+  }));
+  const timeseries = samples.map(([timestamp, value]) =>
+    typeof value === 'number'
+      ? { labels, samples: [{ timestamp, value }] }
+      : { labels, histograms: [sentAt(timestamp, value)] },
+  );
+  return reportFromRemoteWrite(prometheus.WriteRequest.encode({ timeseries }).finish()).records;
+}
+
+/** What the receiver has got of each series, in the order of arrival. */
+function received({ bodies }: { readonly bodies: readonly Buffer[] }): Record<string, unknown[]> {
+  const all: Record<string, unknown[]> = {};
+  for (const { labels, samples, histograms } of bodies.flatMap(
+    (body) => prometheus.WriteRequest.decode(body).timeseries,
+  ))
+    (all[labels?.map(({ value }) => value).join(' ') ?? ''] ??= []).push(
+      ...(samples ?? []).map(({ timestamp, value }) => [timestamp, value]),
+      ...((histograms ?? []) as prometheus.INativeHistogram[]).map((one) => [
+        one.timestamp,
+        isStaleMessage(one) ? null : histogramFromMessage(one),
+      ]),
+    );
+  return all;
+}
+
 async function open(options: Partial<WorldOptions> = {}, filter?: WriteFilter) {
   const stored = new Map<string, [time: number, value: number][]>();
-  const receiver = { stored, bodies: [] as Buffer[], calls: 0, refused: 0, error: null as Error | null };
+  const receiver = {
+    stored,
+    bodies: [] as Buffer[],
+    calls: 0,
+    refused: 0,
+    error: null as Error | null,
+    takesHistograms: true,
+  };
   async function send(body: Uint8Array): Promise<void> {
     receiver.calls++;
     if (receiver.error !== null) throw receiver.error;
+    const hasHistograms = prometheus.WriteRequest.decode(body).timeseries.some(({ histograms }) => histograms?.length);
+    if (hasHistograms && !receiver.takesHistograms) throw invalidArgument('body', 'native histograms are disabled');
     receiver.bodies.push(Buffer.from(body));
+    if (hasHistograms) return;
     const samples = reportFromRemoteWrite(body).records.flatMap((record) =>
       Array.from(record.values, (value, at) => {
         const name = `${record.host} ${record.schema.series[record.columns[at] ?? 0]?.metric}`;
@@ -63,6 +110,49 @@ test('a series that leaves the rows of its host gets a marker, and the others do
   assert.deepEqual(receiver.stored.get('h a')?.at(-1), [now, 6]);
 });
 
+test('native histograms go on whole and with their stale markers, and their parts do not', async () => {
+  const { world, receiver, now } = await open();
+  const all = HISTOGRAM_SERIES.map(
+    ({ name, histograms }) => [name, histograms.map((one, at): Sent => [now + at, one])] as const,
+  );
+  const part = { ...A, labels: { __histogram__: 'sum' } };
+  await commit(world, sampleRecord('h', [part], [[0, now, 1]]), hostRows('agent', [part], [now], [1]));
+  await commit(world, ...all.flatMap(([name, samples]) => recordsOf(name, samples)));
+  await world.advance(5_000);
+  assert.deepEqual(received(receiver), Object.fromEntries(all.map(([name, samples]) => [`${name} h shop`, samples])));
+  assert.ok(receiver.bodies[0]?.includes(Buffer.from('19020000000000f07f', 'hex')));
+});
+
+test('a series that changes between numbers and histograms arrives in order, and ends once', async () => {
+  const { world, receiver, now } = await open();
+  const samples: Sent[] = [
+    [now, 1],
+    [now + 1, histogramOf([2])],
+    [now + 2, null],
+    [now + 3, 4],
+  ];
+  await commit(world, ...recordsOf('x', samples));
+  await commit(world, sampleRecord('h', [{ ...gauge('x'), labels: { job: 'shop' } }], [[0, now + 2, STALE]]));
+  await world.advance(5_000);
+  assert.deepEqual(received(receiver), { 'x h shop': samples });
+});
+
+test('a receiver without native histograms gets all other samples, and one warning says why it lacks these', async () => {
+  const { world, receiver, now } = await open();
+  receiver.takesHistograms = false;
+  for (const time of [now, now + 5_000]) {
+    await commit(world, ...recordsOf('x', [[time, histogramOf([1])]]), ...recordsOf('y', [[time, 1]]));
+    await world.advance(5_000);
+  }
+  assert.deepEqual(received(receiver), {
+    'y h shop': [
+      [now, 1],
+      [now + 5_000, 1],
+    ],
+  });
+  assert.equal(world.warnings.filter((text) => /were refused: native histograms are disabled/.test(text)).length, 1);
+});
+
 test('no shard sends before the time that the receiver has named', async () => {
   const { world, receiver, now } = await open({ shards: 2 });
   receiver.error = unavailable('HTTP 429', 20_000);
@@ -81,11 +171,15 @@ test('what leaves the log during an outage comes from the files, in order and on
   const snapshots = { everyBytes: 200, tailBytesMin: 0, tailBytesMax: 200, horizonMs: 0 };
   const { world, receiver } = await open({ history: true, startMs, snapshots });
   const times: number[] = [];
+  const histograms: Sent[] = [];
   async function report(rounds: number): Promise<void> {
     for (let round = 0; round < rounds; round++) {
       const time = world.clock.now() - 3_000;
       times.push(time);
       await commit(world, hostRows('agent', [A], [time], [1]), sampleRecord('exporter', [A], [[0, time, 1]]));
+      // It gets new buckets, and ends once during the outage.
+      histograms.push([time, times.length === 5 ? null : histogramOf(times.map((_, at) => at))]);
+      await commit(world, ...recordsOf('x', histograms.slice(-1)));
       // Readers that keep up have the newest megabyte in memory.
       const wide = Array.from({ length: 2_000 }, (_, at) => gauge(`m${at}`));
       const rows = [0, 1, 2, 3, 4, 5, 6, 7].map((at) => time + at);
@@ -101,6 +195,10 @@ test('what leaves the log during an outage comes from the files, in order and on
   await world.advance(5_000);
   assert.match(world.warnings.join('\n'), /have left the log, and are sent from the history files/);
   assert.equal(receiver.refused, 0);
+  assert.deepEqual(
+    Object.entries(received(receiver)).filter(([name]) => name.includes('shop')),
+    [['x h shop', histograms]],
+  );
   for (const name of ['agent a', 'exporter a'])
     assert.deepEqual(
       receiver.stored.get(name)?.flatMap(([time, value]) => (value === STALE ? [] : time)),
@@ -145,6 +243,19 @@ test('a filter sends only the series that it keeps, with the labels that it give
   assert.deepEqual([...receiver.stored], [['shop-h a', [[now + 5_000, 3]]]]);
   assert.ok(receiver.bodies[0]?.includes('site'));
   assert.match(world.warnings.join(), /a series of "nameless" is not sent: the filter has removed its name/);
+});
+
+test('a filter sees a native histogram with its own labels', async () => {
+  const seen: string[] = [];
+  const { world, receiver, now } = await open({}, (labels) => {
+    seen.push([...labels.keys()].sort().join());
+    return labels.set('site', 'eu').get('job') === 'public';
+  });
+  const samples: Sent[] = [[now, histogramOf([1, 2])]];
+  await commit(world, ...recordsOf('x', samples, 'public'), ...recordsOf('x', samples, 'private'));
+  await world.advance(5_000);
+  assert.deepEqual(received(receiver), { 'x h public eu': samples });
+  assert.deepEqual(seen, ['__name__,instance,job', '__name__,instance,job']);
 });
 
 test('a filter without rules for the receiver is refused, so that it does not get all series', async () => {

@@ -3,8 +3,8 @@
 import { describeError, unavailable } from '../../../core/base/errors.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
-import type { SentSamples } from '../../../core/data/history/found-series.ts';
 import type { WriteRequestDraft } from '../../../core/data/protocols/encode-write-request.ts';
+import type { SentSamples } from '../../../core/data/protocols/sent-histograms.ts';
 import type { SentSeries } from '../../../core/data/protocols/sent-series.ts';
 import { createPace } from '../../../streams/run-work.ts';
 import type { Clock } from '../../../streams/time/clock.ts';

@@ -1,11 +1,10 @@
 // Reads the samples of a shard from the files, for the time whose entries left the log before remote write could send them. It reads slices of
 // time, oldest first, because a receiver takes the samples of a series only in order.
-import type { FoundSamples, SentSamples } from '../../../core/data/history/found-series.ts';
+import type { FoundSamples } from '../../../core/data/history/found-series.ts';
+import { joinFiled, type SentSamples, type StoredSamples } from '../../../core/data/protocols/sent-histograms.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { selectSeries } from '../../../core/data/prometheus/selector.ts';
-import { STALE } from '../../../core/data/series/sample-record.ts';
-import { overlaid } from '../../../core/data/series/sorted-samples.ts';
 import { finish } from '../../../core/base/work.ts';
 import { type Pace, runPaced } from '../../../streams/run-work.ts';
 import type { BrokerHistory } from '../../storage/history/broker-history.ts';
@@ -76,15 +75,15 @@ export function readFiledSamples({ history, shard, gap, signal, ...ports }: File
 
 /** Returns null if there are more than about `max` samples. */
 async function readAll(found: FoundSamples, max: number, pace: Pace) {
-  const all: SentSamples[] = [];
+  const stored: StoredSamples[] = [];
   try {
     if (found.sampleCount > max) return null;
     for await (const batch of found.batches)
       for (const { host, definition, read } of batch) {
         const { times, values, ends } = await runPaced(read(), pace);
-        const markers = { times: ends, values: new Float64Array(ends.length).fill(STALE) };
-        all.push({ host, definition, ...overlaid({ times: times.slice(), values: values.slice() }, markers) });
+        stored.push({ host, definition, times: times.slice(), values: values.slice(), ends: ends.slice() });
       }
+    const all = await runPaced(joinFiled(stored), pace);
     return { all, count: found.sampleCount, missingThroughMs: found.missingThroughMs() };
   } finally {
     found.close();

@@ -71,10 +71,10 @@ export function createRemoteWrite({ target, state, change, ...ports }: RemoteWri
   let pause: { readonly until: Millis; readonly error: VedetteError } | null = null;
   let failedAt = Number.NEGATIVE_INFINITY;
 
-  async function send(body: Uint8Array): Promise<void> {
+  async function send(body: Uint8Array): ReturnType<SendWriteRequest> {
     if (pause !== null && clock.monotonic() < pause.until) throw pause.error;
     try {
-      await target.send(body);
+      return await target.send(body);
     } catch (error) {
       failedAt = clock.monotonic();
       if (error instanceof VedetteError && error.retryAfterMs !== undefined) {

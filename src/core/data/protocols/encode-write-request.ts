@@ -3,6 +3,10 @@
 //   series of a host: | labels before `instance` | instance | labels after it | samples |
 //
 // The labels are encoded once for each definition of a series. Hosts with the same series differ only in `instance`.
+//
+// Invariants
+//   1. Native histograms have requests of their own, so a receiver that refuses them loses no other samples.
+//   2. The parts in which a histogram is stored are never sent as series.
 import { cached } from '../../base/cached.ts';
 import { describeError } from '../../base/errors.ts';
 import { writeVarint } from '../../base/varint.ts';
@@ -11,11 +15,15 @@ import type { HostId, Millis } from '../../base/ids.ts';
 import { limits } from '../../base/limits.ts';
 import { instanceOf, toPromqlLabels } from '../prometheus/series.ts';
 import { prometheus } from '../proto/proto.ts';
+import type { NativeHistogram } from '../histograms/native-histogram.ts';
+import { partOf } from '../histograms/parts.ts';
 import { isMeasured, STALE } from '../series/sample-record.ts';
+import { encodeHistograms, type TimedHistogram, weightOf } from './encode-histograms.ts';
 
 interface EncodedLabels {
   readonly before: Uint8Array;
   readonly after: Uint8Array;
+  readonly isPart: boolean;
 }
 
 const { TimeSeries } = prometheus;
@@ -29,7 +37,11 @@ function encodeLabels(series: SeriesDefinition): EncodedLabels {
     .sort((a, b) => (a.name < b.name ? -1 : 1));
   const part = (isWanted: (name: string) => boolean) =>
     TimeSeries.encode({ labels: labels.filter(({ name }) => isWanted(name)) }).finish();
-  return { before: part((name) => name < 'instance'), after: part((name) => name > 'instance') };
+  return {
+    before: part((name) => name < 'instance'),
+    after: part((name) => name > 'instance'),
+    isPart: partOf(series) !== undefined,
+  };
 }
 
 const encodeInstance = (host: HostId): Uint8Array =>
@@ -88,52 +100,123 @@ export interface WriteRequest {
   readonly body: Uint8Array;
   /** The rows (hosts and times) that begin in this request. */
   readonly rows: number;
+  /** The number of its native histograms, with their stale markers. A request that has some has no other samples. */
+  readonly histograms: number;
 }
+
+/** For each series, its values by their time. If two have the same time, the later one counts. */
+type Samples<Value> = Map<HostSeries, Map<Millis, Value>>;
 
 /** Collects the samples of several log entries, so that the labels of a series are sent once for all its samples. */
 export class WriteRequestDraft {
-  /** Values by their time. If two have the same time, the later one counts. */
-  readonly #series = new Map<HostSeries, Map<Millis, number>>();
+  readonly #numbers: Samples<number> = new Map();
+  readonly #histograms: Samples<NativeHistogram | null> = new Map();
+  /** A histogram counts as all its parts. */
   samples = 0;
 
   /** @param value may be NaN or `STALE`. */
   add(series: HostSeries, time: Millis, value: number): void {
-    cached(this.#series, series, () => new Map()).set(time, value);
+    cached(this.#numbers, series, () => new Map()).set(time, value);
     this.samples++;
   }
 
-  /** Encodes each request when it is needed. A series is in one of them, in order: Prometheus refuses a whole request if one goes back in time. */
+  /** @param histogram null is a stale marker. */
+  addHistogram(series: HostSeries, time: Millis, histogram: NativeHistogram | null): void {
+    const histograms = cached(this.#histograms, series, () => new Map());
+    histograms.set(time, histogram ?? histograms.get(time) ?? null);
+    this.samples += weightOf(histogram);
+  }
+
+  /** Encodes each request when it is needed. A series is sent in order: Prometheus refuses a whole request if one goes back in time. */
   *requests(filtered?: FilteredLabels): Generator<WriteRequest, void> {
-    const hosts = new Map<HostId, { readonly instance: Uint8Array; readonly times: Set<Millis> }>();
+    const encoder = new RequestEncoder(filtered);
+    const later = this.#takeLaterNumbers();
+    yield* encoder.requests(this.#numbers, writeNumbers);
+    yield* encoder.requests(this.#histograms, writeHistograms);
+    yield* encoder.requests(later, writeNumbers);
+  }
+
+  /**
+   * A series may change between numbers and histograms, or end with the markers of both. Each time keeps one sample, as in PromQL, and the
+   * numbers after its first histogram wait for the histograms.
+   */
+  #takeLaterNumbers(): Samples<number> {
+    const later: Samples<number> = new Map();
+    for (const [series, histograms] of this.#histograms) {
+      const numbers = this.#numbers.get(series);
+      if (numbers === undefined) continue;
+      const firstMs = [...histograms.keys()].reduce((a, b) => Math.min(a, b));
+      for (const [time, value] of numbers) {
+        if (time < firstMs) continue;
+        numbers.delete(time);
+        if (value !== STALE && histograms.get(time) === null) histograms.delete(time);
+        if (!histograms.has(time)) cached(later, series, () => new Map()).set(time, value);
+      }
+    }
+    return later;
+  }
+}
+
+/** Writes a TimeSeries. @returns the number of its native histograms. */
+type WriteSeries<Value> = (
+  writer: ByteWriter,
+  labels: readonly Uint8Array[],
+  samples: readonly (readonly [Millis, Value])[],
+) => number;
+
+function writeNumbers(
+  writer: ByteWriter,
+  labels: readonly Uint8Array[],
+  samples: readonly (readonly [Millis, number])[],
+): number {
+  writer.beginSeries(labels, samples.length * SAMPLE_BYTES);
+  for (const [time, value] of samples) writer.sample(time, value);
+  return 0;
+}
+
+function writeHistograms(
+  writer: ByteWriter,
+  labels: readonly Uint8Array[],
+  samples: readonly TimedHistogram[],
+): number {
+  writer.beginSeries([...labels, encodeHistograms(samples)], 0);
+  return samples.length;
+}
+
+class RequestEncoder {
+  readonly #filtered: FilteredLabels | undefined;
+  readonly #hosts = new Map<HostId, { readonly instance: Uint8Array; readonly times: Set<Millis> }>();
+
+  constructor(filtered: FilteredLabels | undefined) {
+    this.#filtered = filtered;
+  }
+
+  *requests<Value>(all: Samples<Value>, write: WriteSeries<Value>): Generator<WriteRequest, void> {
+    if (all.size === 0) return;
     let writer = new ByteWriter();
     let rows = 0;
-    for (const [series, samples] of this.#series) {
+    let histograms = 0;
+    for (const [series, samples] of all) {
       const { host, definition } = series;
-      const own = filtered?.(series);
-      if (own === null) continue;
-      const { instance, times } = cached(hosts, host, () => ({
+      const own = this.#filtered?.(series);
+      if (own === null || samples.size === 0) continue;
+      const { before, after, isPart } = cached(encoded, definition, encodeLabels);
+      if (isPart) continue;
+      const { instance, times } = cached(this.#hosts, host, () => ({
         instance: encodeInstance(host),
         times: new Set<Millis>(),
       }));
-      const { before, after } = cached(encoded, definition, encodeLabels);
-      const parts = own === undefined ? [before, instance, after] : [own];
-      writer.tag(
-        1,
-        parts.reduce((sum, { length }) => sum + length, samples.size * SAMPLE_BYTES),
-      );
-      for (const part of parts) writer.bytes(part);
+      const sorted = [...samples].sort(([a], [b]) => a - b);
+      histograms += write(writer, own === undefined ? [before, instance, after] : [own], sorted);
       rows -= times.size;
-      for (const [time, value] of [...samples].sort(([a], [b]) => a - b)) {
-        writer.sample(time, value);
-        if (value !== STALE) times.add(time);
-      }
+      for (const [time, value] of sorted) if (value !== STALE && value !== null) times.add(time);
       rows += times.size;
       if (writer.length < limits.remoteWrite.requestBytes) continue;
-      yield { body: writer.finish(), rows };
+      yield { body: writer.finish(), rows, histograms };
       writer = new ByteWriter();
-      rows = 0;
+      rows = histograms = 0;
     }
-    if (writer.length > 0) yield { body: writer.finish(), rows };
+    if (writer.length > 0) yield { body: writer.finish(), rows, histograms };
   }
 }
 
@@ -146,15 +229,16 @@ class ByteWriter {
     return this.#at;
   }
 
-  tag(field: number, length: number): void {
+  /** @param sampleBytes the size of the samples that follow these fields. */
+  beginSeries(fields: readonly Uint8Array[], sampleBytes: number): void {
+    const length = fields.reduce((sum, field) => sum + field.length, sampleBytes);
     this.#reserve(length + 10);
-    this.#buffer[this.#at++] = (field << 3) | 2;
+    this.#buffer[this.#at++] = (1 << 3) | 2;
     this.#at = writeVarint(this.#buffer, this.#at, length);
-  }
-
-  bytes(bytes: Uint8Array): void {
-    this.#buffer.set(bytes, this.#at);
-    this.#at += bytes.length;
+    for (const field of fields) {
+      this.#buffer.set(field, this.#at);
+      this.#at += field.length;
+    }
   }
 
   sample(time: number, value: number): void {

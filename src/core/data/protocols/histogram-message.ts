@@ -80,7 +80,7 @@ function bucketsOf(
 }
 
 /** The message has no time. It has integers if all counts are such, because receivers store those in less room. */
-export function messageOfHistogram(histogram: NativeHistogram): Message {
+export function messageOfHistogram(histogram: NativeHistogram, needsFloats = false): Message {
   const { schema, count, sum, zeroThreshold, zeroCount, positive, negative, bounds, resetHint } = histogram;
   const counts = [zeroCount].concat(positive.counts, negative.counts);
   // Prometheus refuses integers that do not add up to the count.
@@ -94,7 +94,7 @@ export function messageOfHistogram(histogram: NativeHistogram): Message {
     negativeSpans: spansOf(negative),
     customValues: [...bounds],
     resetHint: RESET_HINTS.indexOf(resetHint),
-    ...(isWhole
+    ...(isWhole && !needsFloats
       ? {
           countInt: count,
           zeroCountInt: zeroCount,

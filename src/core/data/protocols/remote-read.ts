@@ -3,12 +3,14 @@
 //   answer   | length, varint | CRC-32C (4, big-endian) | ChunkedReadResponse | …
 //   message  series { labels, chunks { first time, last time, type, data } }
 //
-// The other kind of answer holds a whole range in Prometheus's memory, and version 2.42 leaves native histograms out of it without a word.
+// The other kind of answer holds a whole range in Prometheus's memory. Version 2.42 leaves native histograms out of it, and 3.5 the bounds
+// of custom buckets.
 import type { Millis } from '../../base/ids.ts';
 import { limits } from '../../base/limits.ts';
 import type { Crc32c } from '../raft-log/log-format.ts';
 import { prometheus } from '../proto/proto.ts';
-import type { Chunk } from './float-chunks.ts';
+import type { Chunk } from './chunk-bits.ts';
+import { hasStartTimes } from './histogram-chunks.ts';
 import { DELIMITED, MalformedMessage, tagOf, VARINT, WireReader } from './wire-reader.ts';
 
 /** A series with many chunks comes in several messages. */
@@ -22,8 +24,6 @@ const [FIELD_1, FIELD_2, FIELD_4] = [1, 2, 4].map((field) => tagOf(field, DELIMI
 const CHUNK_TYPE = tagOf(3, VARINT);
 /** By the type of a chunk. Histograms have whole or float counts, and each kind comes with start times, too. */
 const ENCODINGS = ['unknown', 'xor', 'histogram', 'histogram', 'xor2', 'histogram', 'histogram'] as const;
-/** From this type on, the two highest bits of the count are flags. */
-const FIRST_WITH_FLAGS = 5;
 const [MATCHES, STREAMED_XOR_CHUNKS] = [2, 1];
 
 /** Both ends are inclusive. @param patterns a regular expression for each label. @returns the body before its compression. */
@@ -89,6 +89,6 @@ function readChunk(reader: WireReader, end: number): Chunk {
   const encoding = ENCODINGS[type] ?? 'unknown';
   const count = 256 * (data[0] ?? 0) + (data[1] ?? 0);
   // The count of an unknown encoding is a guess. It must not make the chunk seem empty.
-  if (encoding === 'unknown') return { encoding, samples: Math.max(1, count), data };
-  return { encoding, samples: type >= FIRST_WITH_FLAGS ? count & 0x3fff : count, data };
+  if (encoding === 'unknown') return { encoding, type, samples: Math.max(1, count), data };
+  return { encoding, type, samples: hasStartTimes(type) ? count & 0x3fff : count, data };
 }

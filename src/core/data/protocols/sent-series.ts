@@ -5,7 +5,6 @@
 //     older sample, so the overlap must be left out.
 import { cached } from '../../base/cached.ts';
 import type { AppliedEntry, HostRows, SampleRecord, SeriesDefinition } from '../model/frame.ts';
-import type { SentSamples } from '../history/found-series.ts';
 import { isDerived } from '../host-figures/derived.ts';
 import type { HostId, Millis } from '../../base/ids.ts';
 import { limits } from '../../base/limits.ts';
@@ -13,6 +12,7 @@ import { seriesKey } from '../model/names.ts';
 import { STALE, timeAt } from '../series/sample-record.ts';
 import { unpack } from '../model/series-codec.ts';
 import type { WriteRequestDraft } from './encode-write-request.ts';
+import { partNames, type SentSamples, type SentValue, visitHistograms } from './sent-histograms.ts';
 
 interface Series {
   readonly host: HostId;
@@ -84,7 +84,7 @@ export class SentSeries {
     for (let sample = 0; sample < times.length; sample++) {
       const time = times[sample] ?? 0;
       if (time <= series.newestMs) continue;
-      put(series, time, values[sample] ?? Number.NaN, draft);
+      put(series, time, values[sample] as SentValue, draft);
       series.filedMs = time;
       series.seenMs = Math.max(series.seenMs, time);
     }
@@ -107,14 +107,19 @@ export class SentSeries {
   #addRecord(record: SampleRecord, draft: WriteRequestDraft): void {
     const { schema, columns, values } = record;
     const host = this.#hostOf(record.host);
+    const add = (key: string, definition: SeriesDefinition, time: Millis, value: SentValue): void => {
+      const series = this.#seriesOf(host, key, definition);
+      series.needsMarker = false;
+      if (!this.#wasFiled(series, time)) put(series, time, value, draft);
+    };
+    const parts = partNames(schema);
     columns.forEach((column, at) => {
       const definition = schema.series[column];
-      if (definition === undefined || isDerived(definition)) return;
-      const series = this.#seriesOf(host, schema.keys[column] ?? '', definition);
-      series.needsMarker = false;
-      const time = timeAt(record, at);
-      if (!this.#wasFiled(series, time)) put(series, time, values[at] ?? Number.NaN, draft);
+      if (definition === undefined || isDerived(definition) || parts?.[column] !== undefined) return;
+      add(schema.keys[column] ?? '', definition, timeAt(record, at), values[at] ?? Number.NaN);
     });
+    if (parts !== null)
+      visitHistograms(record, ({ key, definition }, time, value) => add(key, definition, time, value));
   }
 
   #wasFiled(series: Series, time: Millis): boolean {
@@ -165,8 +170,9 @@ export class SentSeries {
   }
 }
 
-function put(series: Series, time: Millis, value: number, draft: WriteRequestDraft): void {
-  draft.add(series, time, value);
+function put(series: Series, time: Millis, value: SentValue, draft: WriteRequestDraft): void {
+  if (typeof value === 'number') draft.add(series, time, value);
+  else draft.addHistogram(series, time, value);
   if (time <= series.newestMs) return;
   if (series.newestMs !== NEVER) series.intervalMs = Math.max(time - series.newestMs, 0.75 * series.intervalMs);
   series.newestMs = time;

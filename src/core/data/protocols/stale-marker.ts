@@ -1,7 +1,7 @@
 // Prometheus ends a series with a stale marker: a NaN with certain bits. JavaScript may change the bits of a NaN, so the marker is
 // recognized in the bytes of the request.
-const STALE_LOW = 2;
-const STALE_HIGH = 0x7ff00000;
+export const STALE_LOW = 2;
+export const STALE_HIGH = 0x7ff00000;
 
 /** True if the little-endian double at `at` is a stale marker. */
 export const isStale = (view: DataView, at: number): boolean =>
