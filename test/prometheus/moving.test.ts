@@ -9,10 +9,16 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { compressSnappy } from '../../src/actors/base/stores/snappy.ts';
+import type { NativeHistogram } from '../../src/core/data/histograms/native-histogram.ts';
+import { WriteRequestDraft } from '../../src/core/data/protocols/encode-write-request.ts';
+import { NO_HOST } from '../../src/core/base/instances.ts';
 import { prometheus } from '../../src/core/data/proto/proto.ts';
-import { DAY_MS, HOUR_MS } from '../../src/core/base/text/units.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../src/core/base/text/units.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { type ClusterProcess, program, startCluster } from '../support/cluster-process.ts';
+import { HISTOGRAM_SERIES, OFFSETS_MS } from '../support/histogram-chunks.ts';
+import { histogramOf } from '../support/native-histograms.ts';
+import { peerProgram } from '../support/peer-programs.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
 import { startVedette, type VedetteProcess } from '../support/vedette-process.ts';
@@ -24,6 +30,8 @@ const path = (name: string) => join(directory, name);
 const base = await freePortBase(3);
 const [PROMETHEUS, NODE, BLACKBOX] = [1, 2, 3].map((at) => `127.0.0.1:${base + at}`) as [string, string, string];
 const OLD_MS = Math.floor(Date.now() / DAY_MS - 3) * DAY_MS + 7;
+/** The native histograms of each kind begin here. */
+const HISTOGRAMS_MS = Date.now() - 20 * MINUTE_MS;
 process.env['XDG_STATE_HOME'] = path('state');
 
 const CONFIG = `global: { scrape_interval: 1s, evaluation_interval: 1s, external_labels: { site: lab, env: prod } }
@@ -46,6 +54,7 @@ const RULES = `groups:
     rules:
       - { record: 'instance:cpu:rate', expr: 'sum by (instance) (rate(node_cpu_seconds_total[10s]))' }
       - { record: 'all:up:count', expr: count(up) }
+      - { record: 'all:native:sum', expr: sum(native_seconds) }
       - { alert: ProbeFails, expr: probe_success == 0, labels: { severity: page } }
       - { alert: Load, expr: 'node_load1{job="node", env="prod"} > 1e3', for: 5m }
 `;
@@ -71,8 +80,8 @@ function oldSamples(): string {
   return `${lines.join('\n')}\n# EOF\n`;
 }
 
-function serve(variable: string, name: string, ...flags: string[]): void {
-  const child = spawn(process.env[variable] ?? name, flags, { stdio: 'ignore' });
+function serve(command: string, ...flags: string[]): void {
+  const child = spawn(command, flags, { stdio: 'ignore' });
   child.unref();
   process.on('exit', () => child.kill('SIGKILL'));
 }
@@ -92,6 +101,14 @@ const send = (url: string, series: prometheus.ITimeSeries) =>
     `${url}/api/v1/write`,
     new Uint8Array(compressSnappy(prometheus.WriteRequest.encode({ timeseries: [series] }).finish())),
   );
+
+/** @param histograms null is a stale marker. They have the distances of `OFFSETS_MS`. */
+async function sendHistograms(url: string, metric: string, firstMs: number, ...histograms: (NativeHistogram | null)[]) {
+  const draft = new WriteRequestDraft();
+  const series = { host: NO_HOST, definition: { metric, labels: {}, unit: '', kind: 'gauge' } } as const;
+  histograms.forEach((histogram, at) => draft.addHistogram(series, firstMs + (OFFSETS_MS[at] ?? 0), histogram));
+  for (const { body } of draft.requests()) await store(`${url}/api/v1/write`, new Uint8Array(compressSnappy(body)));
+}
 
 let cluster: ClusterProcess;
 let scraper: VedetteProcess | undefined;
@@ -121,19 +138,23 @@ test.before(async () => {
     path('old.txt'),
     path('tsdb'),
   ];
-  execFileSync(process.env['VEDETTE_PROMTOOL'] ?? 'promtool', backfill, { stdio: 'ignore' });
+  execFileSync(peerProgram('promtool'), backfill, { stdio: 'ignore' });
   const collectors = ['disable-defaults', 'cpu', 'meminfo', 'loadavg', 'filesystem'].map(
     (name) => `--collector.${name}`,
   );
-  serve('VEDETTE_NODE_EXPORTER', 'prometheus-node-exporter', `--web.listen-address=${NODE}`, ...collectors);
   serve(
-    'VEDETTE_BLACKBOX_EXPORTER',
-    'prometheus-blackbox-exporter',
+    process.env['VEDETTE_NODE_EXPORTER'] ?? 'prometheus-node-exporter',
+    `--web.listen-address=${NODE}`,
+    ...collectors,
+  );
+  serve(
+    process.env['VEDETTE_BLACKBOX_EXPORTER'] ?? 'prometheus-blackbox-exporter',
     `--web.listen-address=${BLACKBOX}`,
     `--config.file=${path('blackbox.yml')}`,
   );
   serve(
-    ...(['VEDETTE_PROMETHEUS', 'prometheus', `--web.listen-address=${PROMETHEUS}`] as const),
+    peerProgram('prometheus'),
+    `--web.listen-address=${PROMETHEUS}`,
     ...[`--config.file=${path('prometheus.yml')}`, `--storage.tsdb.path=${path('tsdb')}`],
     ...['--web.enable-remote-write-receiver', '--enable-feature=native-histograms'],
   );
@@ -144,9 +165,9 @@ test.before(async () => {
     async () => (await query(`http://${PROMETHEUS}`, 'ALERTS')).length > 0,
     60_000,
   );
-  const labels = [{ name: '__name__', value: 'native_seconds' }];
-  const histograms = [{ countInt: 1, zeroCountInt: 1, timestamp: Date.now() }];
-  await send(`http://${PROMETHEUS}`, { labels, histograms });
+  await sendHistograms(`http://${PROMETHEUS}`, 'native_seconds', Date.now(), histogramOf([1, 2]));
+  for (const { name, histograms } of HISTOGRAM_SERIES)
+    await sendHistograms(`http://${PROMETHEUS}`, `native_${name}`, HISTOGRAMS_MS, ...histograms);
 });
 test.after(async () => {
   scraper?.child.kill('SIGKILL');
@@ -167,6 +188,7 @@ test('before the import, compare names the days that vedette lacks', async () =>
   const { lines } = await compare();
   const [, from = '', to = ''] = /job node: vedette lacks scrapes between (\S+) and (\S+)/.exec(lines) ?? [];
   assert.ok(Math.abs(Date.parse(from) - OLD_MS) < HOUR_MS && Date.parse(to) > OLD_MS + 47 * HOUR_MS, lines);
+  assert.match(lines, /samples native_custom.* it is a native histogram in Prometheus, and missing in vedette/);
 });
 
 test('an import that was killed continues, and a further one changes nothing', async () => {
@@ -178,13 +200,19 @@ test('an import that was killed continues, and a further one changes nothing', a
   await first.closed;
   for (const isResumed of [true, false]) {
     const { code, stdout, stderr } = await move('import', '--json', ...(isResumed ? [] : ['--skip-native-histograms']));
-    assert.equal([code, stderr.includes('--skip-native-histograms')], [Number(isResumed), isResumed], stderr);
-    const { resumedAtMs, leftOut } = JSON.parse(stdout) as { resumedAtMs: number | null; leftOut: [] };
+    assert.is(code, 0, stderr);
+    const { resumedAtMs, histograms, leftOut } = JSON.parse(stdout) as {
+      resumedAtMs: number | null;
+      histograms: number;
+      leftOut: { reason: string; samples: number }[];
+    };
     assert.equal(
-      [resumedAtMs !== null, leftOut],
-      [isResumed, [{ reason: 'they are native histograms', samples: 1, examples: ['native_seconds'] }]],
+      [resumedAtMs !== null, leftOut.map(({ reason }) => reason)],
+      [isResumed, isResumed ? [] : ['they are native histograms']],
       first.output(),
     );
+    // Prometheus also has its own native histograms, and the results of a rule.
+    assert.ok(isResumed ? histograms > 17 : histograms === 0 && (leftOut[0]?.samples ?? 0) > 17, stdout);
     const [theirs, ours] = await Promise.all([
       query(`http://${PROMETHEUS}`, 'count_over_time(wild[9d])'),
       ask('count_over_time(wild[9d])'),
@@ -211,6 +239,20 @@ test('an import that was killed continues, and a further one changes nothing', a
   );
 });
 
+test('the imported native histograms give the answers of Prometheus, and end where they end there', async () => {
+  for (const { name } of HISTOGRAM_SERIES)
+    for (const offsetMs of OFFSETS_MS) {
+      const expression = `histogram_quantile(0.4, native_${name}) + histogram_sum(native_${name})`;
+      const answers = [`http://${PROMETHEUS}`, `${cluster.url}/prometheus`].map(async (url) =>
+        (await query(url, expression, HISTOGRAMS_MS + offsetMs + 1)).map(({ value }) =>
+          Number(value[1]).toPrecision(9),
+        ),
+      );
+      const [theirs = [], ours] = await Promise.all(answers);
+      assert.equal([ours, theirs.length], [theirs, offsetMs === OFFSETS_MS.at(-1) ? 0 : 1], name);
+    }
+});
+
 const compare = async () => {
   const { code, stdout, stderr } = await move('compare', '--json');
   assert.ok(code === 0 || code === 1, stderr);
@@ -229,10 +271,10 @@ const compare = async () => {
 test('after the steps of the guide, nothing differs', async () => {
   const check = await vedette('prometheus', 'check', path('prometheus.yml'));
   assert.is(check.code, 0);
+  assert.match(check.stdout, /Prometheus 2 is assumed/);
   // The agent gets a copy, so that a difference can be planted in it.
   writeFileSync(path('agent.yml'), CONFIG);
   const agent = ['--host-id', 'scraper', '--data', path('agent'), '--scrape-config', path('agent.yml')];
-  // With native histograms, Prometheus 2 writes quantile="1.0", as version 3 does.
   scraper = startVedette('agent', ...brokers(), ...agent, '--prometheus-version', '3');
   const scrapes = (who: string, url: string) => {
     const scraped = `timestamp(up{job=~"node|probes"}) > ${Date.now() / 1000}`;
@@ -246,11 +288,11 @@ test('after the steps of the guide, nothing differs', async () => {
   assert.is((await vedette(...apply.split(' '), ...brokers())).code, 0);
   const { code, lines, compared } = await compare();
   assert.is(code, 0, lines);
-  assert.equal([compared['targets'], compared['rules'], compared['alerts']], [3, 4, 1]);
+  assert.equal([compared['targets'], compared['rules'], compared['alerts']], [3, 5, 1]);
   assert.ok((compared['series'] ?? 0) > 100 && (compared['samples'] ?? 0) > 5_000, JSON.stringify(compared));
 });
 
-test('compare finds a missing target, a dropped series, a changed rule, a lost alert and a changed old sample', async () => {
+test('compare finds a missing target, a dropped series, a changed rule, a lost alert, a changed old sample and other histograms', async () => {
   const drop = 'metric_relabel_configs: [{ source_labels: [__name__], regex: node_load5, action: drop }]';
   writeFileSync(
     path('agent.yml'),
@@ -275,6 +317,15 @@ test('compare finds a missing target, a dropped series, a changed rule, a lost a
   // Prometheus's remote write adds the external labels.
   const samples = Array.from({ length: 120 }, (_, second) => ({ timestamp: Date.now() + 1000 * second, value: 0 }));
   await send(`${cluster.url}/prometheus`, { labels: sent.map(([name, value]) => ({ name, value })), samples });
+  const now = Date.now();
+  await sendHistograms(`http://${PROMETHEUS}`, 'native_seconds', now, histogramOf([1, 2, 2]));
+  await sendHistograms(`${cluster.url}/prometheus`, 'native_seconds', now, histogramOf([1, 2, 4]));
+  await sendHistograms(`http://${PROMETHEUS}`, 'took', now, histogramOf([1]));
+  const classic = [
+    { name: '__name__', value: 'took_bucket' },
+    { name: 'le', value: '+Inf' },
+  ];
+  await send(`${cluster.url}/prometheus`, { labels: classic, samples: [{ timestamp: now, value: 1 }] });
   const { code, lines, notes } = await compare();
   assert.is(code, 1);
   assert.match(notes.join(), 'Sums count such a series twice');
@@ -283,6 +334,9 @@ test('compare finds a missing target, a dropped series, a changed rule, a lost a
   assert.match(lines, /series node_load5.*: only Prometheus has it/);
   assert.match(lines, /rules alert Load: its query is .*1000 in Prometheus, and .*2e3 in vedette/);
   assert.match(lines, /alerts .*ProbeFails.*: it fires only in Prometheus/);
+  assert.match(lines, /series native_seconds.*: its bucket .* to 2 is 2 in Prometheus, and 1 in vedette/);
+  assert.match(lines, /series took.*: it is a native histogram in Prometheus, and a classic histogram in vedette/);
+  assert.match(notes.join(), /Prometheus has the version 3.* --prometheus-version 3/);
   assert.match(lines, /samples wild.*: at .* it is 0 in Prometheus, and 42 in vedette/);
 });
 

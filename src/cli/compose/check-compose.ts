@@ -29,6 +29,7 @@ import {
   servicesOf,
   variableOf,
 } from './project.ts';
+import { remarkOnBehaviour } from './prometheus-flags.ts';
 import { createSharing, isSingleFile, mountsFor } from './sharing.ts';
 
 interface SharingStack extends Stack {
@@ -218,9 +219,11 @@ async function checkStack(values: Values, paths: readonly string[], empty: strin
       `${prometheus.name} reads ${path}, but none of its mounts has that file. Mount it, and run this again`,
     );
   const file = { path, version: versionOf(prometheus), environment: {}, files: mountedFiles(mounts, nodeConfigFiles) };
-  if (isHidden(path)) stack.remark('note', prometheus, `${path} is not checked, because only its container has it`);
+  if (isHidden(path))
+    stack.remark('unchecked', prometheus, `only its container has ${path}. Copy that file out, and check it`);
   const examined: Partial<Examined> = isHidden(path) ? {} : await examine(file, { mounts, isHidden });
   remarkOnPrometheus(stack);
+  remarkOnBehaviour(stack);
   remarkOnDependents(stack);
   const retention = examined.config?.retention ?? {};
   if (Object.keys(retention).length > 0) stack.remark('note', prometheus, 'the override has the retention of its file');

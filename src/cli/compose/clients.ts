@@ -14,7 +14,7 @@ export interface Stack {
   readonly prometheus: Service;
   /** Where a service's files are on this host. */
   viewOf(service: Service): Mount[];
-  remark(kind: 'note' | 'unsupported', service: Service, message: string): void;
+  remark(kind: 'note' | 'unsupported' | 'unchecked', service: Service, message: string): void;
 }
 
 const SETTINGS_FILE = /\.(?:ya?ml|json|toml|ini|conf|properties|alloy|river|cfg|template)$|Caddyfile$/;

@@ -38,10 +38,11 @@ export function configOf(service: Service, program: string): string {
 export const storageOf = (service: Service): string =>
   pathOf(service, 'prometheus', 'storage.tsdb.path', service.words.length > 0 ? 'data' : '.');
 
-export function versionOf(service: Service): 2 | 3 {
-  const version = variableOf(service, 'VEDETTE_PROMETHEUS_VERSION') || /:v?(\d+)(?:[.-]|$)/.exec(service.image)?.[1];
-  return version === '2' ? 2 : 3;
-}
+/** The major version of Prometheus, if its service names it. */
+export const namedVersion = (service: Service): string | undefined =>
+  variableOf(service, 'VEDETTE_PROMETHEUS_VERSION') || /:v?(\d+)(?:[.-]|$)/.exec(service.image)?.[1];
+
+export const versionOf = (service: Service): 2 | 3 => (namedVersion(service) === '2' ? 2 : 3);
 
 /** Where Prometheus's clients and the browsers will connect. */
 export function addressesOf({ services }: Project, service: Service) {

@@ -6,7 +6,10 @@ import type { Command, Values } from '../common/flags.ts';
 import { configFileOf, prometheusVersionFlag } from '../run/agent/scrape-config.ts';
 import { cell, table } from '../common/print/table.ts';
 import { examine, type Examined, type JobReport, type Remark } from './examine.ts';
+import { type Version, versionOfFile } from './version.ts';
 import { printAnswer } from '../common/print/output.ts';
+
+const SHOWN_VERSION = '3 if the file shows that, else 2';
 
 export const checkCommand: Command = {
   name: 'prometheus check',
@@ -15,7 +18,7 @@ export const checkCommand: Command = {
   details:
     'For the files of Docker Compose, named as for its -f, it also prints the override that puts vedette in the place of Prometheus.',
   flags: {
-    'prometheus-version': prometheusVersionFlag,
+    'prometheus-version': { ...prometheusVersionFlag, defaultText: SHOWN_VERSION, defaultHelp: SHOWN_VERSION },
     write: { help: 'for Compose: save the override beside the file' },
     image: { value: 'NAME', default: 'vedette', help: "for Compose: vedette's image" },
     'compose-service': { value: 'NAME', help: 'for Compose: the service of Prometheus, if its image does not tell' },
@@ -39,6 +42,8 @@ function jobTable(jobs: readonly JobReport[]): string {
 
 const UNREAD =
   'These files were not read. If Prometheus runs in a container, check its Compose file, or write their paths on this host:';
+const ASSUMED =
+  'The file does not show its version, so Prometheus 2 is assumed. If "prometheus --version" says 3, add --prometheus-version 3: the two give some series other labels';
 const COMPOSE = /^["']?(?:services|include)["']?\s*:/m;
 
 async function examineWords(values: Values): Promise<Examined> {
@@ -53,7 +58,20 @@ async function examineWords(values: Values): Promise<Examined> {
   if (others.length > 0) throw usage;
   if (values.switch('write'))
     throw invalidArgument('write', `--write needs a Compose file, and ${path} has no services`);
-  return examine(file);
+  const shown = await versionOfFile(file);
+  const isGiven = values.isSet('prometheus-version');
+  const examined = await examine(isGiven ? file : { ...file, version: shown?.version ?? file.version });
+  const remark = versionRemark(shown, isGiven ? file.version : null);
+  return { ...examined, remarks: [...remark.map((one) => ({ file: '', line: 0, ...one })), ...examined.remarks] };
+}
+
+/** @param given the value of --prometheus-version. */
+function versionRemark(shown: Version | null, given: 2 | 3 | null): Pick<Remark, 'kind' | 'message'>[] {
+  if (given === null)
+    return [{ kind: 'note', message: shown ? `${shown.reason}, so the file is read as by that version` : ASSUMED }];
+  if (shown === null || shown.version === given) return [];
+  const message = `${shown.reason}. With --prometheus-version ${given}, the agent gives some series other labels than Prometheus does`;
+  return [{ kind: 'unsupported', message }];
 }
 
 const remarkText = (remark: Omit<Remark, 'kind'>): string =>
@@ -69,7 +87,8 @@ async function runCheck(values: Values): Promise<number> {
   const ofKind = (kind: Remark['kind']) =>
     remarks.filter((one) => one.kind === kind).map(({ kind: _, ...rest }) => rest);
   const [errors, unsupported, notes] = [ofKind('error'), ofKind('unsupported'), ofKind('note')];
-  const ok = errors.length + unsupported.length === 0;
+  const unchecked = ofKind('unchecked');
+  const ok = errors.length + unsupported.length + unchecked.length === 0;
   const section = (title: string, lines: readonly string[]) =>
     lines.length === 0 ? [] : [`${title}\n${lines.map((line) => `  ${line}\n`).join('')}`];
   const verdict =
@@ -77,11 +96,14 @@ async function runCheck(values: Values): Promise<number> {
       ? `The agent refuses this file: it has ${countText(errors.length, 'error')}.`
       : ok
         ? 'Everything in this file is supported.'
-        : `The agent can use this file, but ${countText(unsupported.length, 'part')} will not work.`;
+        : unsupported.length > 0
+          ? `The agent can use this file, but ${countText(unsupported.length, 'part')} will not work.`
+          : `${countText(unchecked.length, 'part')} could not be checked. The rest is supported.`;
   const text = [
     ...(jobs.length > 0 ? [jobTable(jobs)] : []),
     ...section('Errors:', errors.map(remarkText)),
     ...section('Will not work:', unsupported.map(remarkText)),
+    ...section('Not checked:', unchecked.map(remarkText)),
     ...section('Notes:', notes.map(remarkText)),
     ...overrideSection(override),
     ...section(
@@ -93,7 +115,7 @@ async function runCheck(values: Values): Promise<number> {
   ];
   printAnswer(
     values,
-    { ok, jobs, errors, unsupported, notes, ruleFiles, unread, commands, withoutAlertmanager, override },
+    { ok, jobs, errors, unsupported, unchecked, notes, ruleFiles, unread, commands, withoutAlertmanager, override },
     () => text.join('\n'),
   );
   return ok ? 0 : 1;

@@ -21,7 +21,10 @@ import { type Mount, realPath } from '../common/files/mounts.ts';
 import { rulesAbout } from './own-series.ts';
 
 /** One about a whole service has no file. */
-export type Remark = Omit<Finding, 'isInJob'>;
+export interface Remark extends Omit<Finding, 'isInJob' | 'kind'> {
+  /** An `unchecked` part could not be read, so it is not known to work. */
+  readonly kind: Finding['kind'] | 'unchecked';
+}
 
 export interface JobReport {
   readonly name: string;
@@ -159,7 +162,13 @@ export async function examine(file: ConfigFile, container?: Container): Promise<
     }
     // Kubernetes gives these files to each pod.
     const comesLater = path.startsWith(`${ACCOUNT_DIRECTORY}/`) || container?.isHidden(path) === true;
-    remarks.push({ kind: comesLater ? 'note' : 'unsupported', ...place, message: problem });
+    // Of secrets and lists of targets, only the presence would be checked.
+    const hasSettings = config.ruleFiles.includes(path) || config.jobFiles.includes(path);
+    remarks.push({
+      kind: !comesLater ? 'unsupported' : hasSettings ? 'unchecked' : 'note',
+      ...place,
+      message: problem,
+    });
     if (!comesLater) unread.add(path);
   }
   const rules = readRuleFiles(ruleFiles);

@@ -23,11 +23,21 @@ import { readYaml } from '../common/files/yaml.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 export type Point = readonly [seconds: number, value: string];
+/** A native histogram. Its buckets ascend, and the empty ones are missing. */
+export interface Histogram {
+  readonly count: string;
+  readonly sum: string;
+  readonly buckets?: readonly (readonly [closedEnds: number, lower: string, upper: string, count: string])[];
+}
+export type Value = string | Histogram;
 export interface ResultSeries {
   readonly metric: Labels;
   /** Missing if it has only native histograms. */
   readonly values?: readonly Point[];
+  readonly histograms?: readonly (readonly [seconds: number, histogram: Histogram])[];
 }
+
+export type Vector = { readonly result: readonly { readonly metric: Labels; readonly value: Point }[] };
 
 /** Calls a path after `/api/v1/`. @throws VedetteError */
 export type Api = <Data>(path: string, parameters?: Labels) => Promise<{ data: Data; warnings?: readonly string[] }>;
@@ -183,18 +193,27 @@ export async function openImport(client: AdminClient): Promise<Import> {
   return store;
 }
 
+/** The numbers and histograms of a series, in order of time. @throws Error if it has another kind of samples, which must not pass for none. */
+export function pointsOf({ metric, values, histograms }: ResultSeries): (readonly [Millis, Value])[] {
+  if (values === undefined && histograms === undefined)
+    throw new Error(`the samples of ${JSON.stringify(metric)} are neither numbers nor native histograms`);
+  return [...(values ?? []), ...(histograms ?? [])]
+    .map(([seconds, value]) => [Math.round(seconds * 1000), value] as const)
+    .sort(([a], [b]) => a - b);
+}
+
 /** The samples of a selector from after `startMs` up to `endMs`. Prometheus 2 would also give those at the start. */
 export async function samplesOf(api: Api, selector: string, startMs: Millis, endMs: Millis) {
   const parameters = { query: `${selector}[${endMs - startMs}ms]`, time: String(endMs / 1000) };
   const { data, warnings = [] } = await api<{ result: ResultSeries[] }>('query', parameters);
-  const series = data.result.map(({ metric, values = [] }) => {
-    const points = values.map(([seconds, value]) => [Math.round(seconds * 1000), value] as const);
-    return { labels: metric, samples: new Map(points.filter(([time]) => time > startMs)) };
-  });
+  const series = data.result.map((one) => ({
+    labels: one.metric,
+    samples: new Map(pointsOf(one).filter(([time]) => time > startMs)),
+  }));
   return { series: series.filter(({ samples }) => samples.size > 0), warnings };
 }
 
-/** The number of samples in a range. It stops counting at `enough`. */
+/** The number of samples in a range, where each bucket of a native histogram is about one more. It stops counting at `enough`. */
 export async function countSamples(
   from: Prometheus,
   startMs: Millis,
@@ -203,7 +222,7 @@ export async function countSamples(
 ) {
   let count = 0;
   for await (const { chunks } of from.read(startMs, endMs)) {
-    for (const { samples } of chunks) count += samples;
+    for (const { encoding, samples, data } of chunks) count += samples + (encoding === 'histogram' ? data.length : 0);
     if (count >= enough) break;
   }
   return count;

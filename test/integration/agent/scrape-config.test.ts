@@ -312,6 +312,14 @@ test('check names the flags that replace node_exporter, for its job and for the 
   assert.match(output(), /such as node_load1, with --node-metrics/);
 });
 
+test('check prints the flag for a file of Prometheus 3, and does not approve it for version 2', async () => {
+  const path = write('three.yml', 'scrape_configs: [{ job_name: a, fallback_scrape_protocol: PrometheusText0.0.4 }]');
+  const found = startVedette('prometheus', 'check', path);
+  const given = startVedette('prometheus', 'check', path, '--prometheus-version', '2');
+  assert.deepEqual([await found.closed, await given.closed], [0, 1], given.output());
+  assert.ok(found.output().includes(`--scrape-config ${path} --prometheus-version 3\n`), found.output());
+});
+
 test('check leads from write_relabel_configs to the filter of the brokers', async () => {
   const path = write(
     'onwards.yml',

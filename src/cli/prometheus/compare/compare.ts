@@ -2,14 +2,13 @@
 //
 // They scrape and evaluate at different moments. So what differs in the present is looked at again after an interval, and counts only if it
 // still differs.
-import { kindOf } from '../../../core/alerts/receivers/all.ts';
+//
+// Invariant: what fails, cannot be read or is not understood counts as a difference.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AdminClient } from '../../../actors/transports/grpc/admin-client.ts';
 import { adminDefinition } from '../../../actors/transports/grpc/grpc-definitions.ts';
 import { describeError } from '../../../core/base/errors.ts';
-import { isObject } from '../../../core/base/is-object.ts';
-import { ageText, countText, durationText } from '../../../core/base/text/units.ts';
-import { findBrokers } from '../../common/ask-brokers.ts';
+import { ageText, countText, durationText, MINUTE_MS } from '../../../core/base/text/units.ts';
 import { adminClientOf } from '../../common/connect.ts';
 import type { Command, Values } from '../../common/flags.ts';
 import { paintFor } from '../../common/print/paint.ts';
@@ -17,17 +16,21 @@ import { printable } from '../../common/print/printable.ts';
 import { hint } from '../../common/process/process.ts';
 import { LOOKBACK_MS } from '../own-scrapes.ts';
 import { openPrometheus, settingsOf, startOfData, systemFlags, vedetteApi } from '../systems.ts';
-import { type Findings, noFindings, type Systems } from './comparison.ts';
+import { versionOfServer } from '../version.ts';
+import { DOUBTS, type Findings, lasting, noFindings, type Systems } from './comparison.ts';
+import { compareAlerting, compareRemotes } from './duties.ts';
 import { compareOldSamples } from './old-samples.ts';
 import { compareAlerts, compareRules } from './rules.ts';
-import { compareSeries, compareTargets, surveyTargets } from './scrapes.ts';
+import { compareTargets, surveyTargets } from './scrapes.ts';
+import { compareSeries } from './series.ts';
 import { printAnswer } from '../../common/print/output.ts';
 
 export const compareCommand: Command = {
   name: 'prometheus compare',
   summary: 'compare the targets, series, rules, alerts and old samples of a Prometheus with those of vedette',
   words: 'URL',
-  details: 'It exits with 1 if something differs. --since limits the old samples that are compared.',
+  details:
+    'It exits with 1 if something differs, or cannot be compared. --since limits the old samples that are compared.',
   flags: systemFlags,
   async run(values) {
     const client = adminClientOf(values);
@@ -47,11 +50,13 @@ const [WAIT_MIN_MS, WAIT_MAX_MS] = [5_000, 65_000];
 /** `--json` prints all. */
 const SHOWN_MAX = 20;
 
+const timeText = (ms: number): string => new Date(ms).toISOString();
+
 /** What cannot be compared is not known to be the same. */
 const orFailure = (findings: Promise<Findings>): Promise<Findings> =>
   findings.catch((error: unknown) => ({
     ...noFindings(),
-    differences: [{ subject: 'the comparison', text: `it has failed: ${describeError(error)}` }],
+    differences: [{ subject: DOUBTS.failure, text: `it has failed: ${describeError(error)}` }],
   }));
 
 async function comparePresent(systems: Systems): Promise<Map<string, Findings>> {
@@ -63,15 +68,8 @@ async function comparePresent(systems: Systems): Promise<Map<string, Findings>> 
   hint(`Something differs, perhaps only for a moment. Looking again in ${ageText(waitMs)}.`);
   await sleep(waitMs);
   for (const [name, compare] of doubted) {
-    const before = new Set(all.get(name)?.differences.map(({ subject }) => subject));
     const again = await orFailure(compare(systems));
-    // If either look has failed, the other one cannot be confirmed, and counts as it is.
-    const hasFailed =
-      before.has('the comparison') || again.differences.some(({ subject }) => subject === 'the comparison');
-    all.set(name, {
-      ...again,
-      differences: again.differences.filter(({ subject }) => hasFailed || before.has(subject)),
-    });
+    all.set(name, { ...again, differences: lasting(all.get(name)?.differences ?? [], again.differences) });
   }
   return all;
 }
@@ -87,29 +85,23 @@ async function comparePast(systems: Systems, values: Values, keptMs: number): Pr
     findings.notes.push(
       'The samples of the last five minutes are not compared. To check an import, run this again later.',
     );
-  if (startMs < now - keptMs)
+  if (values.optional('since') !== undefined)
     findings.notes.push(
-      `Prometheus has samples since ${new Date(startMs).toISOString()}. Those beyond vedette's --retention of ${durationText(keptMs)} are not compared.`,
+      `Because of --since, samples before ${timeText(startMs)} are not compared. Those that vedette lacks are lost with Prometheus.`,
     );
+  // The start is known only to a minute.
+  if (startMs < now - keptMs - MINUTE_MS)
+    findings.differences.push({
+      subject: `the samples from ${timeText(startMs)} to ${timeText(now - keptMs)}`,
+      text: `they are beyond vedette's --retention, and cannot be compared. Raise it and import them, or give them up with --since ${durationText(keptMs)}`,
+    });
   return findings;
 }
 
-/** Prometheus may do more than answer queries: it sends alerts and samples on. */
-async function addOtherDuties(all: ReadonlyMap<string, Findings>, config: Record<string, unknown>, values: Values) {
-  const has = (list: unknown) => Array.isArray(list) && list.length > 0;
-  const { alerting, remote_write: remoteWrite } = config;
-  if (has(remoteWrite))
-    all
-      .get('series')
-      ?.notes.push(
-        'Prometheus sends samples on by remote write. For other systems than vedette, give the brokers --remote-write, and --remote-write-filter if it has write_relabel_configs.',
-      );
-  if (!isObject(alerting) || !has(alerting['alertmanagers'])) return;
-  const { receivers } = await (await findBrokers(values))('GET /api/v1/alerts/receivers');
-  if (receivers.some((receiver) => kindOf(receiver).managesAlerts)) return;
-  const text = 'Prometheus sends alerts to it, but it is no receiver of vedette';
-  if (receivers.length === 0) all.get('alerts')?.differences.push({ subject: 'Alertmanager', text });
-  else all.get('alerts')?.notes.push(`Alertmanager: ${text}. Alerts go only to its other receivers.`);
+/** Versions 2 and 3 make other labels from the same file, and vedette does not know which one its agents follow. */
+async function versionNote({ prometheus }: Systems, config: Record<string, unknown>): Promise<string> {
+  const { version, reason } = await versionOfServer(prometheus, config);
+  return `${reason}. For the same labels, the agent needs that version: sudo vedette install agent --scrape-config FILE --prometheus-version ${version}`;
 }
 
 async function runCompare(values: Values, client: AdminClient) {
@@ -119,14 +111,23 @@ async function runCompare(values: Values, client: AdminClient) {
   const systems = { from, prometheus: from.api, vedette: vedetteApi(client), external, ...(await surveyTargets(from)) };
   const past = await orFailure(comparePast(systems, values, retention?.samplesMs ?? Number.POSITIVE_INFINITY));
   const present = await comparePresent(systems);
-  await addOtherDuties(present, config, values);
-  const all = [...present, ['samples', past] as const];
-  const differences = all.flatMap(([area, found]) => found.differences.map((one) => ({ area, ...one })));
+  const areas = [...present, ['samples', past] as const];
+  const all = [
+    ...areas,
+    ['series', await orFailure(compareRemotes(systems.vedette, config))] as const,
+    ['alerts', await orFailure(compareAlerting(config, values))] as const,
+  ];
+  if (all.every(([, found]) => found.compared + found.differences.length === 0))
+    past.differences.push({ subject: DOUBTS.failure, text: `${from.name} has no targets, series, rules or samples` });
+  const differences = all.flatMap(([area, found]) =>
+    found.differences.map(({ subject, text }) => ({ area, subject, text })),
+  );
+  const haveOtherLabels = ['targets', 'series'].some((area) => present.get(area)?.differences.length !== 0);
   return {
     canSwitchOff: differences.length === 0,
-    compared: Object.fromEntries(all.map(([area, { compared }]) => [area, compared])),
+    compared: Object.fromEntries(areas.map(([area, { compared }]) => [area, compared])),
     differences,
-    notes: all.flatMap(([, { notes }]) => notes),
+    notes: [...all.flatMap(([, { notes }]) => notes), ...(haveOtherLabels ? [await versionNote(systems, config)] : [])],
   };
 }
 

@@ -1,7 +1,7 @@
 // What the parts of `vedette prometheus compare` share.
 import type { Millis } from '../../../core/base/ids.ts';
-import { promqlNumber } from '../../../core/data/promql/literals.ts';
 import { labelsText } from '../../../core/data/promql/samples.ts';
+import { targetOf } from '../own-scrapes.ts';
 import type { Api, Labels, Prometheus } from '../systems.ts';
 
 export interface Systems {
@@ -20,6 +20,8 @@ export interface Difference {
   /** What differs, such as a series. It stays the same from one look to the next. */
   readonly subject: string;
   readonly text: string;
+  /** The subject that it is a part of, such as the target of a series. */
+  readonly whole?: string;
 }
 
 export interface Findings {
@@ -48,9 +50,6 @@ export function keyAmong(theirs: { has(key: string): boolean }, labels: Labels, 
   return choices.map(keyOf).find((key) => theirs.has(key)) ?? keyOf(labels);
 }
 
-export const isSameValue = (a: string | undefined, b: string | undefined): boolean =>
-  a === b || (a !== undefined && b !== undefined && promqlNumber(a) === promqlNumber(b));
-
 /** A quoted regular expression that matches these texts. */
 export const anyOf = (texts: readonly string[]): string =>
   JSON.stringify(texts.map((text) => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')).join('|'));
@@ -58,15 +57,49 @@ export const anyOf = (texts: readonly string[]): string =>
 /** vedette computes these from its alerts, and compare looks at the alerts themselves. */
 export const isAlertSeries = ({ __name__: name }: Labels): boolean => name === 'ALERTS' || name === 'ALERTS_FOR_STATE';
 
-/** Asks both systems at once. An answer of vedette that lacks data is no proof, so its warnings become differences. */
+/** A target by `targetOf`, as a selector. One matcher must not match the empty text. */
+export const selectorOf = (target: string): string =>
+  target === targetOf({}) ? '{job="", instance="", __name__=~".+"}' : target;
+
+export const addNote = ({ notes }: Findings, note: string): unknown => notes.includes(note) || notes.push(note);
+
+/** The subjects of differences that say that the others may be incomplete. */
+export const DOUBTS = {
+  failure: 'the comparison',
+  prometheus: 'a warning of Prometheus',
+  vedette: 'a warning of vedette',
+} as const;
+
+/** An answer that lacks data is no proof, so its warnings become differences. Those of PromQL are about the query, and not about data. */
+export function addWarnings(
+  findings: Findings,
+  system: 'prometheus' | 'vedette',
+  warnings: readonly string[] = [],
+): void {
+  for (const text of warnings)
+    if (!text.startsWith('PromQL ') && !findings.differences.some((other) => other.text === text))
+      findings.differences.push({ subject: DOUBTS[system], text });
+}
+
+/** Asks both systems at once. */
 export async function askBoth<Answer extends { readonly warnings?: readonly string[] }>(
   { prometheus, vedette }: Systems,
   findings: Findings,
   ask: (api: Api) => Promise<Answer>,
 ): Promise<[theirs: Answer, ours: Answer]> {
   const answers = await Promise.all([ask(prometheus), ask(vedette)]);
-  for (const text of answers[1].warnings ?? [])
-    if (!findings.differences.some((other) => other.text === text))
-      findings.differences.push({ subject: 'a warning of vedette', text });
+  addWarnings(findings, 'prometheus', answers[0].warnings);
+  addWarnings(findings, 'vedette', answers[1].warnings);
   return answers;
+}
+
+/** The differences of a second look that the first one has seen, too, or that it could not see. */
+export function lasting(first: readonly Difference[], second: readonly Difference[]): Difference[] {
+  const doubts: readonly string[] = Object.values(DOUBTS);
+  if ([...first, ...second].some(({ subject }) => doubts.includes(subject))) return [...second];
+  const subjects = new Set(first.map(({ subject }) => subject));
+  const wholes = new Set(first.map(({ whole }) => whole));
+  return second.filter(
+    ({ subject, whole = subject }) => subjects.has(subject) || subjects.has(whole) || wholes.has(subject),
+  );
 }

@@ -1,12 +1,13 @@
 // Compares the rules of both systems, their results, and their alerts.
+import { exprOf, partsOf } from '../../../core/alerts/rules/parsed-query.ts';
 import { groupBy } from '../../../core/base/collections.ts';
 import { describeError } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
-import { promqlNumber } from '../../../core/data/promql/literals.ts';
 import { labelsText } from '../../../core/data/promql/samples.ts';
+import { COMPARISONS, type Expr } from '../../../core/data/promql/syntax.ts';
 import { countText } from '../../../core/base/text/units.ts';
-import { targetOf } from '../own-scrapes.ts';
-import type { Api, Labels, ResultSeries } from '../systems.ts';
+import { LOOKBACK_MS, targetOf } from '../own-scrapes.ts';
+import { type Api, type Labels, pointsOf, type ResultSeries, type Value } from '../systems.ts';
 import {
   anyOf,
   askBoth,
@@ -17,14 +18,17 @@ import {
   noFindings,
   type Systems,
 } from './comparison.ts';
+import { differenceOverTime, STEADY } from './values.ts';
 
 interface Rule {
   readonly type: 'alerting' | 'recording';
   readonly name: string;
   readonly query: string;
   readonly labels?: Labels;
-  /** `for`, in seconds. */
+  readonly annotations?: Labels;
+  /** `for` and `keep_firing_for`, in seconds. */
   readonly duration?: number;
+  readonly keepFiringFor?: number;
   /** That of its group, in seconds. */
   readonly interval: number;
   readonly health: string;
@@ -37,9 +41,7 @@ interface Alert {
 }
 
 /** Results are compared at so many steps. A series that is in the last `STEADY` of them must be in the other system at some step. */
-const [STEPS, STEADY] = [20, 3];
-/** Values differ if they are apart by more than this share, and by more than they vary. */
-const TOLERANCE = 0.1;
+const STEPS = 20;
 
 export async function rulesOf(api: Api): Promise<Rule[]> {
   const { data } = await api<{ groups: { rules: Rule[]; interval: number }[] }>('rules');
@@ -49,86 +51,113 @@ export async function rulesOf(api: Api): Promise<Rule[]> {
 const identityOf = ({ type, name, labels = {} }: Rule): string =>
   `${type === 'alerting' ? 'alert' : 'record'} ${name}${Object.keys(labels).length === 0 ? '' : labelsText(labels)}`;
 
-/** Prometheus rewrites the queries of its rules. It can do the same for those of vedette, since version 2.38. */
-async function isSameQuery({ prometheus }: Systems, theirs: string, ours: string): Promise<boolean | null> {
+/** Prometheus rewrites the queries of its rules. It can do the same for those of vedette since version 2.38, and vedette can for older ones. */
+async function isSameQuery({ prometheus, vedette }: Systems, theirs: string, ours: string): Promise<boolean> {
   if (theirs === ours) return true;
-  const format = async (query: string) => (await prometheus<string>('format_query', { query })).data;
-  return Promise.all([format(theirs), format(ours)]).then(
-    ([a, b]) => a === b,
-    () => null,
-  );
+  async function isSameFor(api: Api): Promise<boolean> {
+    const [a, b] = await Promise.all([theirs, ours].map((query) => api<string>('format_query', { query })));
+    return a?.data === b?.data;
+  }
+  return isSameFor(prometheus).catch(() => isSameFor(vedette).catch(() => false));
 }
 
 /** Takes the rule's twin out of the candidates. Several rules may have one name, so an equal query decides. */
 async function takeTwin(systems: Systems, rule: Rule, candidates: Rule[]): Promise<Rule | undefined> {
   for (const [at, { query }] of candidates.entries())
-    if ((await isSameQuery(systems, rule.query, query)) !== false) return candidates.splice(at, 1)[0];
+    if (await isSameQuery(systems, rule.query, query)) return candidates.splice(at, 1)[0];
   return undefined;
 }
 
 function problemOf(theirs: Rule, ours: Rule): string {
-  if (ours.health === 'err' && theirs.health !== 'err') return `it fails in vedette: ${ours.lastError}`;
+  if (theirs.health === 'err')
+    return `it fails in Prometheus, so it cannot be compared. Repair or remove it: ${theirs.lastError}`;
+  if (ours.health === 'err') return `it fails in vedette: ${ours.lastError}`;
   if ((theirs.duration ?? 0) !== (ours.duration ?? 0))
     return `its "for" is ${theirs.duration} s in Prometheus, and ${ours.duration} s in vedette`;
+  if ((theirs.keepFiringFor ?? 0) !== (ours.keepFiringFor ?? 0))
+    return `its "keep_firing_for" is ${theirs.keepFiringFor} s in Prometheus, and ${ours.keepFiringFor} s in vedette`;
+  const textOf = ({ annotations }: Rule, name: string) => JSON.stringify(annotations?.[name]?.trim() ?? '');
+  for (const name of Object.keys({ ...theirs.annotations, ...ours.annotations }))
+    if (textOf(theirs, name) !== textOf(ours, name))
+      return `its annotation ${name} is ${textOf(theirs, name)} in Prometheus, and ${textOf(ours, name)} in vedette`;
   if (theirs.type === 'recording' && ours.interval > Math.max(theirs.interval, limits.promql.recordEveryMinMs / 1000))
     return `it runs every ${theirs.interval} s in Prometheus, and every ${ours.interval} s in vedette; apply it with --evaluation-interval ${theirs.interval}s`;
-  return '';
+  return ours.health === 'ok' ? '' : 'it has not run in vedette yet';
 }
 
 interface Result {
   readonly labels: Labels;
   readonly isSteady: boolean;
-  readonly low: number;
-  readonly high: number;
+  readonly values: readonly Value[];
 }
 
 async function resultsOf(systems: Systems, api: Api, query: string, range: Labels, steadyFrom: number) {
   const { data, warnings = [] } = await api<{ result: ResultSeries[] }>('query_range', { query, ...range });
   const results: Result[] = [];
-  for (const { metric, values = [] } of data.result) {
-    if (values.length === 0 || systems.itself.has(targetOf(metric))) continue;
-    const numbers = values.map(([, value]) => promqlNumber(value)).filter((value) => !Number.isNaN(value));
-    const isSteady = values.filter(([seconds]) => seconds >= steadyFrom).length >= STEADY;
-    results.push({ labels: metric, isSteady, low: Math.min(...numbers), high: Math.max(...numbers) });
+  for (const series of data.result) {
+    const points = pointsOf(series);
+    if (points.length === 0 || systems.itself.has(targetOf(series.metric))) continue;
+    const isSteady = points.filter(([time]) => time >= 1000 * steadyFrom).length >= STEADY;
+    results.push({ labels: series.metric, isSteady, values: points.map(([, value]) => value) });
   }
-  // The others are about the query, and say nothing about missing data.
-  return { results, warnings: warnings.filter((text) => !text.startsWith('PromQL ')) };
+  return { results, warnings };
 }
 
-function areApart(a: Result, b: Result): boolean {
-  // A series that is always NaN has an empty range, and is not compared.
-  if (a.low > a.high || b.low > b.high) return false;
-  const distance = Math.max(a.low - b.high, b.low - a.high);
-  const size = Math.max(...[a.low, a.high, b.low, b.high].map(Math.abs));
-  return distance > 0 && !(distance < TOLERANCE * size) && !(distance <= a.high - a.low + b.high - b.low);
+interface Question {
+  readonly query: string;
+  /** The query for vedette, if it is another one. */
+  readonly ourQuery?: string;
+  /** Names a series of the answer. */
+  readonly called: string;
+  /** With `forms`, values may differ, and vedette may have more series. */
+  readonly kind: 'results' | 'forms';
 }
-
-const rangeText = ({ low, high }: Result): string =>
-  [...new Set([low, high].map((value) => +value.toPrecision(4)))].join(' to ');
 
 async function compareResults(
   systems: Systems,
   findings: Findings,
-  theirs: Rule,
-  query: string,
+  rule: Rule,
+  question: Question,
 ): Promise<Difference[]> {
+  const { query, ourQuery = query, called, kind } = question;
   const step = Math.ceil(Math.min(30_000, Math.max(0, ...systems.intervals.values()) || 15_000) / 1000);
   const end = Math.floor(Date.now() / 1000) - 1;
   const range = { start: `${end - (STEPS - 1) * step}`, end: `${end}`, step: `${step}` };
   const answers = await askBoth(systems, findings, (api) =>
-    resultsOf(systems, api, api === systems.vedette ? query : theirs.query, range, end - (STEADY - 1) * step),
+    resultsOf(systems, api, api === systems.vedette ? ourQuery : query, range, end - (STEADY - 1) * step),
   );
   const expected = new Map(answers[0].results.map((one) => [keyOf(one.labels), one]));
   const found = new Map(answers[1].results.map((one) => [keyAmong(expected, one.labels, systems), one]));
+  function differenceOf(a: Result | undefined, b: Result | undefined): string {
+    if (a === undefined) return b?.isSteady && kind === 'results' ? 'only vedette has it' : '';
+    if (b === undefined) return a.isSteady ? 'only Prometheus has it' : '';
+    return differenceOverTime(a.values, b.values, kind);
+  }
+  const whole = identityOf(rule);
   return [...new Set([...expected.keys(), ...found.keys()])].flatMap((key) => {
-    const [a, b] = [expected.get(key), found.get(key)];
-    const subject = `${identityOf(theirs)}, result ${key}`;
-    if (a === undefined) return b?.isSteady ? { subject, text: 'only vedette has it' } : [];
-    if (b === undefined) return a.isSteady ? { subject, text: 'only Prometheus has it' } : [];
-    return areApart(a, b)
-      ? { subject, text: `it is ${rangeText(a)} in Prometheus, and ${rangeText(b)} in vedette` }
-      : [];
+    const text = differenceOf(expected.get(key), found.get(key));
+    return text === '' ? [] : { subject: `${whole}, ${called} ${key}`, text, whole };
   });
+}
+
+const isFilter = (expr: Expr): boolean => expr.type === 'binary' && COMPARISONS.has(expr.op) && !expr.bool;
+
+/**
+ * What equal results do not show. An alert that is quiet in both systems may be blind in one, so what it holds against its thresholds must
+ * be in vedette, too. And a recording rule must store its results.
+ */
+function furtherQuestions({ type, name, query, interval }: Rule): Question[] {
+  const operands = partsOf(exprOf({ promql: query }))
+    .flatMap((part) => (part.type === 'binary' && isFilter(part) ? [part.left, part.right] : []))
+    .filter((operand) => partsOf(operand).some((part) => part.type === 'selector') && !partsOf(operand).some(isFilter))
+    .map(({ from, to }) => query.slice(from, to))
+    // The series of Prometheus itself end with it, and `check` names their rules.
+    .filter((operand) => !/\bprometheus_|job="prometheus"/.test(operand));
+  const questions = operands.map((operand) => ({ query: operand, called: `${operand} for` }));
+  // A query does not see the results of a slower rule all the time.
+  if (type === 'recording' && 1000 * interval < LOOKBACK_MS)
+    questions.push({ query: `{__name__=${JSON.stringify(name)}}`, called: 'stored result' });
+  return questions.map((question) => ({ kind: 'forms', ...question }));
 }
 
 /** Limits each `up` of a query to the jobs of Prometheus. vedette also has one for each host with an agent. */
@@ -143,19 +172,20 @@ function withTheirJobs(query: string, { intervals }: Systems): string {
 async function compareRule(systems: Systems, findings: Findings, theirs: Rule, ours: Rule): Promise<Difference[]> {
   const [subject, text] = [identityOf(theirs), problemOf(theirs, ours)];
   if (text !== '') return [{ subject, text }];
-  if (theirs.health === 'err') {
-    findings.notes.push(`${subject} fails in Prometheus, so its results are not compared: ${theirs.lastError}`);
-    return [];
-  }
-  const differences = await compareResults(systems, findings, theirs, ours.query);
+  const compare = (ourQuery: string) =>
+    compareResults(systems, findings, theirs, { query: theirs.query, ourQuery, called: 'result', kind: 'results' });
+  let differences = await compare(ours.query);
   const narrowed = withTheirJobs(theirs.query, systems);
-  if (differences.length === 0 || narrowed === theirs.query) return differences;
-  const left = await compareResults(systems, findings, theirs, narrowed);
-  if (left.length === 0)
-    findings.notes.push(
-      `In vedette, ${subject} also sees the "up" of agents and of other scrape jobs. Name its jobs if it should not.`,
-    );
-  return left;
+  if (differences.length > 0 && narrowed !== theirs.query) {
+    differences = await compare(narrowed);
+    if (differences.length === 0)
+      findings.notes.push(
+        `In vedette, ${subject} also sees the "up" of agents and of other scrape jobs. Name its jobs if it should not.`,
+      );
+  }
+  for (const question of furtherQuestions(theirs))
+    if (differences.length === 0) differences = await compareResults(systems, findings, theirs, question);
+  return differences;
 }
 
 export async function compareRules(systems: Systems): Promise<Findings> {

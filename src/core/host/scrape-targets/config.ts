@@ -110,9 +110,10 @@ export function readConfig(file: string, document: ConfigDocument, context: Conf
     fields.mention('unsupported', ['rule_query_offset'], 'is not supported: set query_offset in each group of rules');
     top.mention('unsupported', ['remote_write'], remoteWriteAdvice(file, top.values['remote_write']));
     top.mention('unsupported', ['remote_read'], 'is not supported: copy the data with "vedette prometheus import"');
+    top.mention('unsupported', ['otlp'], 'is not used, so metrics of OTLP may get other names and labels in vedette');
     top.mention(
       'note',
-      ['storage', 'tracing', 'otlp', 'runtime'],
+      ['storage', 'tracing', 'runtime'],
       'has settings of Prometheus itself, which vedette does not use',
     );
     const paths = (name: string) => top.texts(name).map((path) => context.locate(path, top.placeOf(name)));
