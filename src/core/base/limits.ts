@@ -1,5 +1,6 @@
 // Everything has a limit. This is the index of the limits. They are in limits/, with what happens when they are reached, and check-limits.ts
-// makes sure that they fit together. The comments in limits/ become docs/reference/limits.md: each describes the fields up to the next one.
+// makes sure that they fit together. Each comment there describes the fields up to the next one. A limit that users can run into is also
+// named in scripts/reference/user-limits.ts, which puts its comment into docs/reference/limits.md.
 import { access, certificates, signOn } from './limits/access.ts';
 import { alerts } from './limits/alerts.ts';
 import {

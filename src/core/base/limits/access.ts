@@ -26,7 +26,7 @@ export const access = {
   catchUpMs: 500,
   /** The interval at which a dashboard asks again after a failure. */
   retryMs: 500,
-  /** The logins of a cluster, and their size together. They take no room from tokens. */
+  /** The logins of a cluster, and their characters together. They do not count toward the limit on tokens. */
   logins: { max: 10_000, lengthMax: 8 * MIB },
   /** The logins of one person. A further one ends the oldest. */
   loginsPerPerson: 20,
@@ -41,12 +41,15 @@ export const access = {
   keepExpiredMs: 7 * 86_400_000,
   /** Each broker and dashboard reports the use of a token once in this time. */
   lastUseStepMs: 900_000,
-  /** The entries of each kind in the audit log. Logouts count as logins, and `open` are requests whose outcome is not known. All replicas must agree, so a change needs a new format. */
+  /**
+   * The entries of each kind that the audit log keeps. Logouts count as logins, and `open` are requests whose outcome
+   * is not known. All replicas must agree on these numbers, so other ones need a new storage format.
+   */
   audit: { changes: 2_000, logins: 1_000, acknowledgements: 1_000, searches: 1_000, open: 1_000 },
 } as const;
 
 export const signOn = {
-  /** The time that a person has to log in at the provider. */
+  /** The time that a person has to log in at the provider of single sign-on. */
   attemptMs: 30 * 60_000,
   /** The cookies of the attempts in one browser, such as in several tabs. Beyond this size, the oldest attempts end. */
   attemptsBytesMax: 4_000,

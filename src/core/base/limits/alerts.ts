@@ -15,19 +15,23 @@ export const alerts = {
    */
   beforeUpgrade: { gapMs: 3 * 60_000, steps: 360, recentMs: 60 * 60_000, retryMs: 60_000 },
   /**
-   * What people have accepted as normal. More than `max` are refused. A part is accepted at its highest level within `levelMs`, and is told
-   * again above `worseFactor` times that. A busy hour doubles a duration or a rate, and a new alert about slowness needs the same factor.
+   * The problems, such as a slow path, that people have accepted as normal. More than `max` are refused. A problem is
+   * accepted at its highest level within `levelMs`, and alerts again above `worseFactor` times that level. A smaller
+   * factor would not do, because a busy hour alone doubles a duration or a rate.
    */
   acceptances: { max: 1_000, levelMs: 10 * 60_000, worseFactor: 4 },
   silences: {
     /** Silences in a cluster, and the characters of all together. More are refused. They do not count as `control.documents`. */
     stored: { max: 20_000, lengthMax: 16 * MIB },
-    /** The characters of `why`. More are refused. */
+    /** The characters in the `why` of a silence. More are refused. */
     whyLengthMax: 4_000,
     /** The instructions in the regular expressions of all silences, which every broker keeps compiled. More are refused. */
     regexSizesMax: 500_000,
   },
-  /** The `matchers` of one silence or receiver. A plain list such as `a|b|c` needs no instructions. */
+  /**
+   * The `matchers` of one silence or receiver, their characters, and the size of a regular expression in them. A plain
+   * list such as `a|b|c` does not count toward that size.
+   */
   matchers: {
     max: 100,
     lengthMax: 20_000,
@@ -99,7 +103,7 @@ export const alerts = {
     /** The groups that an integration has got within this time are recorded together. */
     unrecordedMs: 2_000,
   },
-  /** The further alerts in one acknowledgement. More are refused. */
+  /** The alerts in the `also` of one acknowledgement. More are refused. */
   acknowledgedMax: 100,
   /** The labels in the `groupBy` of a receiver. More are refused. */
   groupByMax: 50,
@@ -178,7 +182,10 @@ export const alerts = {
   strained: { atOnce: 2, waitMs: 500, restFactor: 4, restMaxMs: 20_000, countedMaxMs: 2 * 60_000 },
   /** The maximum number of active alerts. No more are started then, and their rules report an error. */
   activeMax: 30_000,
-  /** The rules of Prometheus. They may use only a part of `activeMax`, so that they cannot keep `host-offline` from firing. */
+  /**
+   * The active alerts of all rules from Prometheus's files, and of one such rule. They get only a part of
+   * `alerts.activeMax`, so that they cannot keep `host-offline` from firing.
+   */
   prometheus: {
     activeMax: 20_000,
     activePerRuleMax: 10_000,
@@ -217,11 +224,14 @@ export const alerts = {
     explainedMax: 2_000,
     perEntryMax: 50,
   },
-  /** Go templates: nesting, the width in `printf`, characters in a text, and units of work (core/base/work.ts). More gives an error text. */
+  /**
+   * The nesting of a Go template, the width in its `printf`, the characters of its result, and the work to render it.
+   * Beyond these, it gives an error text.
+   */
   templates: { depthMax: 50, widthMax: 1_000, lengthMax: 65_536, unitsMax: 2_000_000 },
   /** The failing series that an alert for a whole host remembers. Further ones are not announced. */
   seriesPerAlertMax: 1_000,
-  /** Related values of a rule. Each takes a query while the rule has alerts. */
+  /** The metrics in the `related` of a rule. Each takes a query while the rule has alerts. */
   relatedMax: 5,
   /** The maximum number of notified alerts in one log entry. */
   perEntryMax: 1_000,
@@ -264,7 +274,7 @@ export const alerts = {
   foldedFrom: 5,
   /** The characters of one text in a message. Most services take fewer. */
   lineMax: 10_000,
-  /** Backoff between attempts to send a message, and the timeout of one attempt. */
+  /** The first and the longest pause between attempts to send a message, and the timeout of one attempt. */
   retryBaseMs: 1_000,
   retryMaxMs: 5 * 60 * 1000,
   sendMs: 10_000,

@@ -58,9 +58,9 @@ export const memory = {
   plainMs: 6 * 60 * 1000,
   /** The interval at which a broker looks for both. */
   ageEveryMs: 20_000,
-  /** Below this, rows leave memory, oldest first. */
+  /** When a broker has less free memory than this, its oldest rows leave memory. */
   tightBytes: 192 * MIB,
-  /** Below this, queries over more than `lightQueryMs` are refused, too. */
+  /** With less free memory than `shortBytes`, a broker also refuses queries over a longer time than `lightQueryMs`. */
   shortBytes: 96 * MIB,
   lightQueryMs: 10 * 60 * 1000,
   /** The share of `--memory` that rows may always use. */
@@ -178,7 +178,7 @@ export const peers = {
   /** Pending requests to other brokers. More are refused with RESOURCE_EXHAUSTED; requests with rows already at the second limit. */
   requestsMax: 11_000,
   rowRequestsMax: 10_000,
-  /** Brokers that create a cluster together. */
+  /** The brokers that can create a new cluster together. Others join it later. */
   foundersMax: 7,
   /** Brokers in a cluster. Each has a link to every other. More are refused with RESOURCE_EXHAUSTED. */
   brokersMax: 32,

@@ -6,11 +6,14 @@ export const connections = {
   quickScanEveryMs: 1_000,
   /** Scans are at least this far apart for each socket. So the cost does not grow with the sockets. */
   pausePerSocketMs: 3,
-  /** With more sockets, the agent reports none, and says so in its log. */
+  /** On a host with more sockets, the agent reports no connections, and says so in its log. */
   socketsMax: 100_000,
   /** A shorter wait is ordinary work. */
   waitLeastMs: 1_000,
-  /** The pairs of program and peer that have series, and the ports at which clients wait. Further peers count as `other`. */
+  /**
+   * The pairs of a program and the server that it connects to, each with its own series; further servers count as
+   * `other`. `portsMax` is the number of listening ports that have a series for their waiting clients.
+   */
   peersMax: 128,
   portsMax: 64,
   /** A pair keeps its series for this time after its last connection. One that has not waited in this time gives way to one that waits. */

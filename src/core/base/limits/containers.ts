@@ -14,7 +14,10 @@ export const containers = {
   /** Events are gathered for this time. Then up to `inspectsMax` containers are inspected, and the others wait. */
   gatherMs: 1_000,
   inspectsMax: 50,
-  /** The containers that are followed. Further ones raise no alerts. Those that have ended well count only while they are reported. */
+  /**
+   * The containers whose state an agent follows. Further ones raise no alerts. One that has exited normally counts only
+   * while the agent still reports it.
+   */
   followedMax: 2_000,
   /** The containers that have a series for their problem. */
   problemsMax: 100,

@@ -47,6 +47,6 @@ export const control = {
   clientDeadlineMs: 15_000,
   /** If all connections have failed by then, the command gives up, or reports it and keeps trying. */
   clientReachMs: 1_000,
-  /** Requests that wait for an earlier one. More are refused with RESOURCE_EXHAUSTED. */
+  /** Changes, such as saving a rule, that wait at one broker for an earlier change. More are refused with RESOURCE_EXHAUSTED. */
   waitingMax: 100,
 } as const;

@@ -22,7 +22,7 @@ export const dashboards = {
   nameLengthMax: 100,
   titleLengthMax: 200,
   descriptionLengthMax: 2_000,
-  /** The time range that a dashboard opens with. */
+  /** The shortest and the longest time range that a dashboard can open with. */
   windowMinMs: 10_000,
   windowMaxMs: 3_650 * 24 * 60 * 60 * 1000,
 } as const;
@@ -30,12 +30,18 @@ export const dashboards = {
 export const annotations = {
   /** Annotations in a cluster, and the characters of all together. Beyond that, the oldest are deleted. They do not count as `control.documents`. */
   stored: { max: 20_000, lengthMax: 8 * MIB },
-  /** The same for each token that is not an admin's. Beyond that, its own oldest are deleted. If more of its requests wait at a broker, they are refused. */
+  /**
+   * The annotations of one token that is not an admin's, and their characters. Beyond that, its own oldest are deleted.
+   * If more than `waitingMax` of its requests wait at a broker, further ones are refused.
+   */
   ofToken: { max: 2_000, lengthMax: 800 * KIB, waitingMax: 1_000 },
   /** Characters in the text of an annotation, and in all its names and globs. More are refused. */
   textLengthMax: 2_000,
   hostsLengthMax: 32 * KIB,
-  /** A later time is refused: it is probably in the wrong unit, and would never be the oldest. */
+  /**
+   * An annotation that is dated further ahead is refused. Its time is probably in the wrong unit, and it would never be
+   * deleted as the oldest.
+   */
   aheadMaxMs: 366 * 24 * 60 * 60 * 1000,
   /** The annotations in an answer, unless the request has a `limit`. */
   listed: 1_000,
@@ -67,7 +73,10 @@ export const dashboard = {
   answerValuesMax: 2_000_000,
   /** Subscriptions of one browser connection. More are refused with RESOURCE_EXHAUSTED. */
   subscriptionsPerConnectionMax: 64,
-  /** With this many different live queries, a dashboard refuses further ones. A caller with few subscriptions is refused at twice as many. */
+  /**
+   * With this many different live queries, a dashboard refuses further ones. For a caller that has few subscriptions,
+   * the limit is twice as high.
+   */
   liveQueriesMax: 1_000,
   /** Live queries of one kind that run at the same time. The others wait for their turn. A caller is a token, or else an address. */
   liveAtOnce: { ofConnection: 4, ofCaller: 8, ofDashboard: 32 },

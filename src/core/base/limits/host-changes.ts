@@ -2,7 +2,10 @@
 import { MIB } from './units.ts';
 
 export const hostChanges = {
-  /** Changes in a cluster, and the characters of all together. Beyond that, the oldest are deleted. They do not count as `annotations.stored`. */
+  /**
+   * The changes of hosts, such as boots and upgraded packages, that a cluster keeps, and their characters together.
+   * Beyond that, the oldest are deleted. They do not count as `annotations.stored`.
+   */
   stored: { max: 10_000, lengthMax: 8 * MIB },
   /** The changes of one kind that are kept for a host, by the brokers and by an agent that cannot reach them. The oldest are deleted. */
   perHostMax: 50,

@@ -4,7 +4,7 @@ export const kubernetes = {
   /** The objects in one page of a list, and the time for that page. */
   pageObjects: 200,
   listMs: 60_000,
-  /** The objects of one kind that a source watches. With more, it fails. */
+  /** The objects of one kind, such as pods, that one discovery of targets watches. With more, it fails. */
   objectsMax: 200_000,
   /** The server ends each watch after `watchMs`, before load balancers close a quiet connection. One that lasts `graceMs` longer is dead. */
   watchMs: 50_000,
@@ -14,7 +14,7 @@ export const kubernetes = {
   pauseMaxMs: 15_000,
   /** Changes are gathered for this time before the targets follow them. */
   gatherMs: 1_000,
-  /** The endpoints of one ServiceMonitor or PodMonitor, and of all together. Further ones are named on Targets. */
+  /** The endpoints of one ServiceMonitor or PodMonitor, and of all together. The page Targets names those that are left out. */
   endpointsMax: 100,
   monitorJobsMax: 5_000,
   /** The Secrets and ConfigMaps that all monitors name. Each has a connection of its own. */

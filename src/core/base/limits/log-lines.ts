@@ -2,14 +2,17 @@
 import { KIB, MIB } from './units.ts';
 
 export const logLines = {
-  /** The lines about one failure, their size together, and the characters of each. The ends of long lines are cut. */
+  /** The log lines that an alert shows, their size together, and the characters of each. The ends of long lines are cut. */
   linesMax: 20,
   bytesMax: 4 * KIB,
   lineLengthMax: 1_000,
   /** A unit's newest lines, among which the cause of its failure is searched. So many that may name it come before the last lines. */
   unitLines: 5_000,
   causesMax: 7,
-  /** The failures with lines, of one host and of the cluster. Further alerts have no lines. Alerts that have ended do not count. */
+  /**
+   * The failures whose log lines are kept, for one host and for the cluster. Further alerts have no lines. Alerts that
+   * have ended do not count.
+   */
   perHostMax: 20,
   max: 1_000,
   /** Lines wait this long for their alert to begin. Once it has, the alerts of other rules have `sharedMs` to begin. Replicas must agree on both. */

@@ -5,14 +5,17 @@ export const logSearch = {
   /** The hosts that one search asks, and the hosts without an answer that it names. */
   hostsMax: 20,
   missingMax: 100,
-  /** The range and the lines of a search that names none, and the most lines that it may ask for. */
+  /** The default time range and number of lines of a search, and the most lines that it may ask for. */
   rangeMs: 60 * 60_000,
   lines: 200,
   linesMax: 10_000,
-  /** The characters of a line that are shown, around the found text, and that patterns match. */
+  /**
+   * A search shows `lineLengthMax` characters of a line, around the found text. Patterns are matched against
+   * `matchLengthMax` characters.
+   */
   lineLengthMax: 4_000,
   matchLengthMax: 64_000,
-  /** The size of the lines of one host, and of all. Earlier lines are left out. */
+  /** The size of the lines that a search returns from one host, and from all hosts. Earlier lines are left out. */
   hostBytesMax: 512 * KIB,
   answerBytesMax: 2 * MIB,
   /** The names and globs in each of `host`, `unit` and `container`, and the characters of a name or of `text`. */
@@ -34,7 +37,10 @@ export const logSearch = {
   settleMs: 1_500,
   /** A search is not written to the audit log again within this time, if its caller has made one that includes it. */
   auditedMs: 10 * 60_000,
-  /** The patterns in an agent's file, and the interval at which it counts. Each time it reads so much, and counts so many lines. */
+  /**
+   * The patterns in the file of `--log-patterns`. Every `countMs`, the agent reads up to `countBytesMax`, and counts up
+   * to `countLinesMax` matching lines.
+   */
   patternsMax: 50,
   countMs: 10_000,
   countBytesMax: 16 * MIB,

@@ -33,7 +33,10 @@ export const protocols = {
   seriesMax: 500_000,
   histogramsMax: 50_000,
   symbolsMax: 1_000_000,
-  /** The same for the attributes, buckets or quantiles of one data point, and the attributes of one resource. */
+  /**
+   * The attributes, buckets or quantiles of one data point of OTLP, and the attributes of one resource. A request with
+   * more gets the status 413.
+   */
   pointItemsMax: 20_000,
   /** OTLP requests that take more memory than this when they are decoded are read one at a time. Smaller ones do not wait for them. */
   largeBytes: 8 * MIB,

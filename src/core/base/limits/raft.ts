@@ -66,9 +66,9 @@ export const log = {
   spareSegments: 4,
   /** About how many payload bytes the cleaner copies at once. Other writes wait no longer than for one copy. */
   copyBytes: 1 * MIB,
-  /** All segments together. At the limit proposals are refused with RESOURCE_EXHAUSTED. */
+  /** The size of a broker's Raft log on disk. At the limit, writes are refused with RESOURCE_EXHAUSTED. */
   bytesMax: 20 * 1024 * MIB,
-  /** With less free space on the disk, proposals are refused. What was accepted before can still be written. */
+  /** With less free space on its disk, a broker refuses writes. What it has accepted before can still be written. */
   reserveBytes: 256 * MIB,
   /** The free space is checked at most this often. */
   freeCheckMs: 1_000,

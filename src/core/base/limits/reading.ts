@@ -51,7 +51,7 @@ export const subscriptions = {
 export const queries = {
   /** A target that Prometheus has removed stays in lists of hosts for this time. Its samples stay like all others. */
   removedListedMs: 5 * 60_000,
-  /** Rows in one response. The next page has the rest. */
+  /** Rows in one response to a query for rows. The next page has the rest. */
   rowsMax: 10_000,
   /** Values in one response. They take 2 MB, and gRPC clients accept 4 MB by default. The next page has the rest. */
   valuesMax: 250_000,
@@ -92,11 +92,11 @@ export const queries = {
 
 /** Aggregates and top k. */
 export const compute = {
-  /** Steps in one result, groups × steps, and hosts in a top k. More are refused with INVALID_ARGUMENT. */
+  /** The steps in the result of an aggregate, its groups × steps, and the hosts in a Top-K. More are refused with INVALID_ARGUMENT. */
   stepsMax: 11_000,
   cellsMax: 2_000_000,
   topMax: 1_000,
-  /** Labels to group by, and labels to select by. More are refused with INVALID_ARGUMENT. */
+  /** The labels by which an aggregate groups, and those by which it selects. More are refused with INVALID_ARGUMENT. */
   labelsMax: 100,
   /** Aggregates with groups and steps, or with a group for each series, that a broker answers at the same time, and that wait. */
   large: { atOnce: 8, waitingMax: 500 },
@@ -128,16 +128,16 @@ export const compute = {
 
 /** Explain: the series that changed in a range. */
 export const explain = {
-  /** Series in an answer: by default, and at most. More are refused with INVALID_ARGUMENT. */
+  /** The series that "What changed?" lists: by default, and at most. A request for more is refused with INVALID_ARGUMENT. */
   k: 10,
   kMax: 1_000,
-  /** The range of a question without a start, and the longest one. A longer one is refused with INVALID_ARGUMENT. */
+  /** The default time range of "What changed?", and the longest one. A longer one is refused with INVALID_ARGUMENT. */
   rangeMs: 5 * 60_000,
   rangeMaxMs: 31 * 24 * 60 * 60_000,
   /** Questions that a broker answers at the same time. More wait, and beyond `waitingMax` they are refused with RESOURCE_EXHAUSTED. */
   atOnce: 4,
   waitingMax: 200,
-  /** A question that takes longer is ended. Calls wait a little longer: `callTimeoutFactor` times the usual timeout. */
+  /** "What changed?" is ended if it takes longer. A caller waits a little longer: `callTimeoutFactor` times its usual timeout. */
   deadlineMs: 30_000,
   callTimeoutFactor: 16,
   /**
@@ -149,7 +149,7 @@ export const explain = {
 
 /** Live data over QUIC. A client that reaches a limit is refused, and uses the WebSocket. */
 export const webTransport = {
-  /** Connections, in all and from one address. */
+  /** Connections over QUIC to one dashboard, in all and from one address. Further clients use the WebSocket. */
   connectionsMax: 1_000,
   connectionsPerAddressMax: 100,
   /** Streams that a client may have open, in each direction. Browsers need five. */

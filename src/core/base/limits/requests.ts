@@ -7,9 +7,12 @@ export const requests = {
    * It is counted before decoding. Above it, the request gets the status 413, or RESOURCE_EXHAUSTED.
    */
   decodedBytesMax: 160 * MIB,
-  /** The items of one list, apart from packed numbers. */
+  /** The items of one list in a request, as JSON or protobuf. Lists of numbers in protobuf's packed encoding are exempt. */
   listItemsMax: 200_000,
-  /** Like `decodedBytesMax`, for other JSON bodies and for WebSocket messages. It allows 14,000 objects or 130,000 values in lists. */
+  /**
+   * The memory that another JSON body or a WebSocket message would take when it is decoded. It allows 14,000 objects or
+   * 130,000 values in lists.
+   */
   jsonBytesMax: 4 * MIB,
   /** The same for a recording, and for the list of a backup. A file with more counts as damaged. */
   fileBytesMax: 1024 * MIB,

@@ -6,15 +6,21 @@ import { KIB, MIB } from './units.ts';
  * `too_far_in_future` are rejected individually.
  */
 export const frames = {
-  /** The rows in a frame, and the series in a row. A frame with more is rejected as `over_limit`. */
+  /**
+   * A frame is a message in which an agent sends rows of one host. These are its rows, and the series in a row. A frame
+   * with more is rejected as `over_limit`.
+   */
   rowsPerFrameMax: 10_000,
   seriesPerHostMax: 2_000,
   /** The names, labels and units of all series of a frame. */
   seriesBytesMax: 352 * KIB,
-  /** The labels of a series: 64 of its sender, and room for those that vedette adds, such as `job` and those of an OTLP resource. */
+  /**
+   * The labels of a series, and the length of a value. That is 64 labels of the sender, and room for those that vedette
+   * adds, such as `job` and those of an OTLP resource.
+   */
   labelsMax: 80,
   labelValueMax: 4_096,
-  /** The labels of a host. They must fit into a log entry beside a frame. */
+  /** The labels of a host, and the length of a value. They must fit into a log entry beside a frame. */
   hostLabelsMax: 32,
   hostLabelValueMax: 1_000,
   /** How far a timestamp may be ahead of the broker's clock. */
@@ -122,7 +128,7 @@ export const ingest = {
   sessionBytesMax: 8 * MIB,
   /** Requests of one session that have arrived, but are not handled yet. At the limit the broker stops reading from it. */
   arrivedMax: 128,
-  /** Open sessions at one broker. More are refused with RESOURCE_EXHAUSTED. */
+  /** The agents that are connected to one broker, each with a session. More are refused with RESOURCE_EXHAUSTED. */
   sessionsMax: 20_000,
   /** This share comes on top of that, for tokens that have less than half of the sessions. So one token cannot lock out the others. */
   spareSessionsShare: 0.25,
@@ -223,7 +229,7 @@ export const agent = {
   batchRowsMax: 600,
   /** Bytes of queued rows in one batch. It also ends after this many bytes of new schemas. */
   batchBytesMax: 256 * KIB,
-  /** Older rows are dropped from the queue, and counted. */
+  /** An agent keeps the rows that it cannot send for this time. Older ones are dropped from its queue, and counted. */
   queueAgeMaxMs: 24 * 60 * 60 * 1000,
   /** The queue on disk. At the limit the oldest rows are dropped and counted. */
   queueBytesMax: 512 * MIB,
@@ -248,7 +254,7 @@ export const agent = {
   tcpTableBytesMax: 8 * MIB,
   /** Cgroups that are searched for containers. */
   cgroupsMax: 2_000,
-  /** Programs that are reported by name, and units and containers whose disk I/O is. The busiest ones get the places. */
+  /** An agent reports this many programs by name, and the disk I/O of this many units and containers. It chooses the busiest. */
   programsMax: 40,
   diskUsersMax: 20,
   /** Files of processes that stay open. The others are opened for each read. */

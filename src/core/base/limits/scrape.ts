@@ -18,7 +18,10 @@ export const scrape = {
   shapeSizeMax: 8 * MIB,
   /** The labels of one line; a line with more is left out. */
   lineLabelsMax: 1_000,
-  /** The labels of all series of a service, their characters, and their different names and values. Beyond this, lines with new series are left out. */
+  /**
+   * The labels of all series of one target, their characters, and their different names and values. Beyond this, lines
+   * with new series are left out.
+   */
   labelsMax: 6_000_000,
   labelsSizeMax: 256 * MIB,
   wordsMax: 1_000_000,
@@ -26,7 +29,10 @@ export const scrape = {
   typesSizeMax: 16 * MIB,
   /** All files of --textfile together. One that does not fit is left out. */
   textfileBytesMax: 16 * MIB,
-  /** The containers that have cAdvisor's series with --node-metrics, and the files of sensors that each of its collectors reads. */
+  /**
+   * With --node-metrics, an agent reports cAdvisor's series for this many containers, and reads this many files for
+   * each kind of sensor.
+   */
   containersMax: 1_000,
   sensorFilesMax: 2_000,
   /** The interfaces, the disks, and the datasets of a ZFS pool that --node-metrics reports. Others are left out, with a line in the log. */
@@ -38,7 +44,10 @@ export const scrape = {
   intervalMinMs: 100,
   /** The connection to a target of --scrape-config stays open for two intervals after a scrape, but at most this long. */
   idleMaxMs: 5 * 60_000,
-  /** The targets of one scrape job, after relabelling, and the size of their labels. Its largest sources lose the surplus, with an alert. */
+  /**
+   * The targets of one scrape job, after relabelling, and the size of their labels. Beyond this, targets are left out,
+   * with an alert. They are taken from the job's largest files or other sources.
+   */
   jobTargetsMax: 10_000,
   jobSizeMax: 192 * MIB,
   /**

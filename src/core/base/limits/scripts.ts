@@ -37,7 +37,7 @@ export const disks = {
   replacedMs: 24 * 60 * 60_000,
   /** An SSD is worn out at this percentage of its life. Many SATA disks never count to 100. */
   wornPercent: 99,
-  /** The disks of a host, and those that are asked at once. Further ones raise `disks-not-read`. */
+  /** An agent reads the health of `max` disks, `atOnce` at a time. Further disks raise `disks-not-read`. */
   max: 500,
   atOnce: 4,
   /** The time for one answer of smartctl or dmsetup, and its size. */

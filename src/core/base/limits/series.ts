@@ -7,7 +7,10 @@ export const series = {
   /** By default, a broker may have one active series for this much of its memory, but at least `perBrokerMin`. */
   memoryBytesEach: 1 * KIB,
   perBrokerMin: 250_000,
-  /** Few series with very long labels must not fill the heap. So all series together may take this much for each one that is allowed. */
+  /**
+   * The labels of all active series at a broker may take this size times the number of series that it allows. Then new
+   * series are refused, so that a few with very long labels cannot fill its memory.
+   */
   labelBytesEach: 2 * KIB,
   /** The names and labels of one series. The rest of a log entry is for its samples and its host. The samples of a larger one are refused. */
   definitionBytesMax: 832 * KIB,

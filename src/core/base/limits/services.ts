@@ -66,7 +66,7 @@ export const services = {
   /** An answer of Redis or MySQL, and all answers of PostgreSQL in one reading. A longer one counts as no answer. */
   infoBytesMax: 1 * MIB,
   rowsBytesMax: 16 * MIB,
-  /** PostgreSQL and MySQL cancel a query after this time. Only its series are left out. */
+  /** PostgreSQL and MySQL cancel a query of the agent after this time. Only the series from that query are left out. */
   statementMs: 2_000,
   /** The sizes of databases and of the WAL are read at every fourth reading, and more rarely after a failure. */
   costlyEveryReadings: 4,

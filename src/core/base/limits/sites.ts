@@ -1,7 +1,10 @@
 // Limits of how the requests in access logs are counted and judged.
 
 export const sites = {
-  /** The sites of a host, and the number from which a Host header names no new one. Further sites are judged together, and listed as not watched. */
+  /**
+   * The web sites that an agent tells apart in access logs. From `byHeaderMax` sites on, a new name in a Host header
+   * adds no site. Further sites are judged together, and listed as not watched.
+   */
   max: 560,
   byHeaderMax: 520,
   /** Near that limit, a site is forgotten after this time without a request. */

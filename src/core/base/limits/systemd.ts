@@ -7,7 +7,7 @@ export const systemd = {
   quickLookMs: 5_000,
   quickLooks: 12,
   busyLookMs: 15_000,
-  /** The units whose details it reads at one look. The others are judged only by whether they have failed. */
+  /** The systemd units whose details an agent reads at a time. Of the others, it knows only whether they have failed. */
   unitsMax: 300,
   /** A unit restarts in a loop if so many runs have ended within `loopWithinMs`, and the first was at least `loopLastsMs` ago. */
   loopEnds: 3,

@@ -14,11 +14,14 @@ export const targets = {
   settleMs: 3_000,
   /** The targets of a dead agent stay in the list for this time, unless another agent has them. */
   forgetMs: 5 * 60_000,
-  /** The other agents of its group that an agent hears of. In a larger group, some targets are scraped by several agents. */
+  /** The other agents of its `--scrape-group` that an agent knows. In a larger group, some targets are scraped by several agents. */
   peersMax: 100,
   /** The characters of the changes in one call. The rest follows in the next calls. */
   callSizeMax: 256 * KIB,
-  /** The characters of one target with its labels. A larger one is scraped, but neither listed nor shared. */
+  /**
+   * The characters of one target with its labels. A larger one is scraped, but it is not listed, and the agents of a
+   * group do not share it.
+   */
   targetSizeMax: 64 * KIB,
   /** The same for the targets of all agents together. Each target counts 400 more, and each agent 2,000. */
   listSizeMax: 48 * MIB,

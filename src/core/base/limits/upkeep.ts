@@ -15,7 +15,7 @@ export const upkeep = {
   problemLengthMax: 500,
   /** A nightly backup is late this long after the last one began. A day may have 25 hours. */
   backupDueMs: 26 * HOUR,
-  /** The time that the command of `--after` may take. */
+  /** The time that the command of a backup's `--after` may take. */
   afterBackupMs: 12 * HOUR,
   /** The shortest outage of all brokers that is told afterwards, and the time for which its alert is shown. */
   outageLeastMs: 5 * MINUTE,
@@ -33,7 +33,7 @@ export const upkeep = {
     logPieceBytes: 256 * KIB,
     /** A backup reads about this much of the saved history back, a different part each day. */
     readBackBytes: 256 * MIB,
-    /** The list of a backup, which takes about 250 bytes a file. A backup with a longer one fails. */
+    /** The list of the files of a backup in a bucket. It takes about 250 bytes for each file. A backup with a longer list fails. */
     objectBytesMax: 256 * MIB,
     /** A restored cluster deletes no backup of the former one that is younger than this. */
     formerKeptMs: 7 * 24 * HOUR,
