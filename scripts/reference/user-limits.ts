@@ -48,8 +48,8 @@ export const USER_LIMITS: Readonly<Record<string, Readonly<Record<string, string
       'requestBytesMax seriesMax pointItemsMax histogramSamplesPerRequestMax histogramBytesMax waitingSamplesMax acknowledgeMs',
   },
   PromQL: {
-    promql: `lengthMax stepsMax seriesMax valuesMax labelsLengthMax answerValuesMax answerBytesMax samplesMax regexSizeMax depthMax
-      deadlineMs atOnce`,
+    promql: `lengthMax stepsMax seriesMax valuesMax histogramValuesMax hostPartSamplesMax labelsLengthMax answerValuesMax
+      answerBytesMax samplesMax regexSizeMax depthMax deadlineMs atOnce`,
     history: 'samplesMax exactSamplesMax',
   },
   'Other queries': {
