@@ -7,7 +7,7 @@ import { fittedAxes, type Line, placeLines } from '../../../web/src/charts/drawn
 import { type Fit, fitAxis } from '../../../web/src/charts/fit-axis.ts';
 import { figuresOf, gaugeOf } from '../../../web/src/panels/figures.ts';
 import { type Frame, framesOf } from '../../../web/src/panels/frames.ts';
-import { heatRows } from '../../../web/src/panels/heat-rows.ts';
+import { heatRows } from '../../../web/src/panels/heat/heat-rows.ts';
 import { toneOf } from '../../../web/src/panels/look.ts';
 import { htmlOf } from '../../../web/src/panels/markdown.ts';
 import { notesOf } from '../../../web/src/panels/notes.ts';

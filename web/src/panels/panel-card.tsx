@@ -17,7 +17,7 @@ import { rangeProblems } from './own-range.ts';
 import { type OverTime, PanelChart, type Threshold } from './panel-chart.tsx';
 import type { PanelResults } from './panel-data.ts';
 import { PanelBars, PanelGauges, PanelNumbers, PanelPie, ToneMark } from './panel-figures.tsx';
-import { PanelHeat } from './panel-heat.tsx';
+import { PanelHeat } from './heat/panel-heat.tsx';
 import { asWritten, KINDS, type PanelSettings, type PanelSpec } from './panel-spec.ts';
 import { PanelTable } from './panel-table.tsx';
 import { Description, Markdown } from './panel-text.tsx';

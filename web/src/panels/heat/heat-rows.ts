@@ -1,11 +1,11 @@
 // The rows of a heat map, lowest first: the buckets of a histogram, single series, or ranges in which the values of all series are counted.
-import { cached } from '../../../src/core/base/cached.ts';
-import { fitAxis } from '../charts/fit-axis.ts';
-import type { ValueScale } from '../charts/value-scale.ts';
-import { type Points, sum } from '../store/points.ts';
-import { numberOf } from './results.ts';
-import type { Series } from './series.ts';
-import { scaleOf } from './units.ts';
+import { cached } from '../../../../src/core/base/cached.ts';
+import { fitAxis } from '../../charts/fit-axis.ts';
+import type { ValueScale } from '../../charts/value-scale.ts';
+import { type Points, sum } from '../../store/points.ts';
+import { numberOf } from '../results.ts';
+import type { Series } from '../series.ts';
+import { scaleOf } from '../units.ts';
 
 export interface HeatRows {
   /** The name of a bucket or a range is its upper bound. */

@@ -1,15 +1,15 @@
 // A heat map: a row for each bucket, and a column for each step. Its legend has the cell under the pointer, or else the fullest one at the cursor.
 import { createEffect, createMemo, createSignal, onCleanup, onMount } from 'solid-js';
-import { colour, startDrawing } from '../charts/canvas.ts';
-import { AXIS_WIDTH, ChartFrame } from '../charts/chart-frame.tsx';
-import { drawHeat, heatRamp } from '../charts/heat.ts';
-import { HeatScale } from '../charts/heat-scale.tsx';
-import { nearest } from '../store/gaps.ts';
-import { timeMarks } from '../charts/time-axis.ts';
+import { colour, startDrawing } from '../../charts/canvas.ts';
+import { AXIS_WIDTH, ChartFrame } from '../../charts/chart-frame.tsx';
+import { drawHeat, heatRamp } from '../../charts/heat.ts';
+import { HeatScale } from '../../charts/heat-scale.tsx';
+import { nearest } from '../../store/gaps.ts';
+import { timeMarks } from '../../charts/time-axis.ts';
 import { heatRows } from './heat-rows.ts';
-import type { OverTime } from './panel-chart.tsx';
-import { reduce } from './reduce.ts';
-import { timesOf } from './series.ts';
+import type { OverTime } from '../panel-chart.tsx';
+import { reduce } from '../reduce.ts';
+import { timesOf } from '../series.ts';
 
 /** The space below and above the rows, and the height of a label, in CSS pixels. */
 const FOOT = 20;
