@@ -33,6 +33,8 @@ export const SHARED_WITH_PAGES = [
   'src/core/data/cluster/follow-mark.ts',
   'src/core/data/cluster/machine-past.ts',
   'src/core/data/cluster/map-faults.ts',
+  'src/core/data/histograms/native-histogram.ts',
+  'src/core/data/histograms/parts.ts',
   'src/core/data/host-figures/derived.ts',
   'src/core/data/host-figures/devices.ts',
   'src/core/data/model/labels.ts',

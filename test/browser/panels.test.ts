@@ -12,6 +12,7 @@ import { prometheus } from '../../src/core/data/proto/proto.ts';
 import { expectAccessible } from '../support/accessible.ts';
 import { launchBrowser, watchProblems } from '../support/browser.ts';
 import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
+import { histogramOf, sentAt } from '../support/native-histograms.ts';
 
 const test = suite('panels');
 const END = Math.floor(Date.now() / 60_000) * 60 - 60;
@@ -56,6 +57,8 @@ const PANELS: Readonly<Record<string, Omit<Panel, 'title'>>> = {
     queries: [{ promql: 'load', name: 'b'.repeat(50) }],
     overrides: [{ regex: '(?!x)(b+)*!', min: 0 }],
   },
+  native: { kind: 'heatmap', queries: [{ promql: 'sum(increase(reply_seconds[2m]))' }], unit: 's' },
+  counted: { kind: 'number', queries: [{ promql: 'increase(reply_seconds[2m])' }] },
   apart: {
     kind: 'chart',
     queries: ['2m', '5m'].map((stepMin) => ({ promql: 'min(increase(wait_bucket[$__interval]))', stepMin })),
@@ -78,6 +81,13 @@ const series = (labels: Record<string, string>, valueAt: (second: number) => num
   })),
 });
 
+/** Each minute has three replies of 0.2 s, and one of 3 s. */
+function replies() {
+  const { labels, samples } = series({ __name__: 'reply_seconds' }, () => 0);
+  const after = (minutes: number) => Array.from({ length: minutes }, () => [0.2, 0.2, 0.2, 3]).flat();
+  return { labels, histograms: samples.map(({ timestamp }, at) => sentAt(timestamp, histogramOf(after(at + 1), 0))) };
+}
+
 async function answerOf(promql: string): Promise<number[]> {
   const path = `/prometheus/api/v1/query?${new URLSearchParams({ query: promql, time: `${END}` })}`;
   const { data } = (await cluster.json(path)) as { data: { result: { value: [number, string] }[] } };
@@ -90,6 +100,7 @@ test.before(async () => {
     launchBrowser(),
   ]);
   const timeseries = [
+    replies(),
     series({ __name__: 'load', pod: 'a' }, (second) => (second < 1500 ? 4 : 10)),
     series({ __name__: 'load', pod: 'b' }, () => 30),
     series({ __name__: 'load', pod: 'c' }, () => 60),
@@ -259,6 +270,32 @@ test('a band tells its states by keyboard, and the range stays', async () => {
 test('a shifted panel says so, and its legend has the figures of that range', async () => {
   assert.equal(await texts('earlier', '.legend button:first-of-type b'), ['4', 'min 4', 'max 4']);
   assert.equal(await texts('earlier', '.result-range'), ['10 min earlier']);
+});
+
+test('a heat map draws a native histogram, and a number says that it shows the count', async () => {
+  await card('native').scrollIntoViewIfNeeded();
+  assert.equal(await texts('native', '.legend > span:first-child'), ['up to 250 ms 6']);
+  assert.equal(await texts('counted', 'b'), ['8']);
+  assert.match((await texts('counted', '.result-notes p')).join(), 'shown as its count');
+});
+
+test("a host's page draws a native histogram as one line, and Explore offers its buckets and figures", async () => {
+  await page.goto(`${cluster.url}/hosts/shop?metric=reply&${RANGE}`);
+  const chart = page.locator('[data-metric="reply_seconds"]');
+  await chart.getByRole('link', { name: 'Open in Explore: reply_seconds · observations' }).waitFor();
+  assert.is(await chart.locator('.legend b').count(), 1);
+  await chart.getByRole('link').click();
+  await page.getByRole('button', { name: 'Buckets' }).click();
+  await page.locator('.heat-legend').getByText('up to 250 ms').waitFor();
+  await page.getByRole('button', { name: 'Average' }).click();
+  await page.locator('.legend b').getByText('900 ms').waitFor();
+
+  await page.getByTitle('Choose a metric').click();
+  await page.getByRole('option', { name: 'reply_seconds' }).click();
+  await page.getByLabel('Span').selectOption('over 5 min');
+  await page.locator('.legend b').getByText('3.89 s').waitFor();
+  await page.getByLabel('Function').selectOption('Observations per second');
+  await page.locator('.legend b').getByText('0.0667/s').waitFor();
 });
 
 test('Explore fills in the macros, shows a timestamp as a date, and does not round up to 100 %', async () => {

@@ -13,12 +13,15 @@ import {
   AGGREGATIONS,
   choiceOf,
   COMPARISONS,
+  FIGURES,
   FUNCTIONS,
   NO_CHOICE,
   queryOf,
+  withFigure,
 } from '../../../web/src/pages/explore/choice.ts';
 import { csvOf, forSpreadsheets } from '../../../web/src/pages/explore/csv.ts';
 import { asWrittenError, placeOf, UNSUPPORTED } from '../../../web/src/pages/explore/problems.ts';
+import { seriesFrom } from '../../../web/src/panels/histograms.ts';
 import { fillHosts, withHostsVariable } from '../../../web/src/panels/hosts-variable.ts';
 import { promqlName } from '../../../web/src/panels/promql-names.ts';
 import { hostsOf, readQuery } from '../../../web/src/panels/read-query.ts';
@@ -51,6 +54,25 @@ test('each choice in the builder makes a valid query, from which a reload finds 
           parsePromql(queryOf(choice));
           assert.equal(choiceOf(queryOf(choice), [preset]), choice);
         }
+});
+
+test('the builder writes and reads the figures of a histogram, and keeps `le` for a classic one', () => {
+  for (const metric of ['wait', 'wait_bucket'])
+    for (const [fn] of FIGURES)
+      for (const by of [null, [], ['job']]) {
+        const choice = { ...NO_CHOICE, metric, fn, aggregation: by ? 'sum' : '', by: by ?? [] };
+        parsePromql(queryOf(choice));
+        assert.equal(choiceOf(queryOf(choice)), choice);
+        assert.is(/\ble\b/.test(queryOf(choice)), metric === 'wait_bucket' && by !== null);
+      }
+  assert.is(choiceOf('histogram_quantile( 0.9,sum(rate(x[5m])))')?.fn, 'histogram_quantile(0.9, ');
+  for (const other of ['0.95, rate(x[5m])', '0.9, x', '0.9, max(rate(x[5m]))', '0.9, sum(rate(x_bucket[5m]))'])
+    assert.is(choiceOf(`histogram_quantile(${other})`), null, other);
+});
+
+test('a query for histograms becomes one for their figure', () => {
+  assert.is(withFigure('sum(x)', 'histogram_avg('), 'histogram_avg(sum(rate(x[max_of(step(), 1m)])))');
+  assert.is(withFigure('increase(x[1h]) # all', 'histogram_count('), 'histogram_count(increase(x[1h]) # all\n)');
 });
 
 test('any text stays text as the name or the value of a label', () => {
@@ -161,6 +183,10 @@ test('the unit follows the query, and is left out where it is not known', () => 
     'histogram_quantile(0.9, sum by (le) (rate(x_seconds_bucket[5m])))': 's',
     'x_bytes * on (instance) group_left (zone) target_info > 5': 'By',
     'time() - boot_seconds': 's',
+    'histogram_quantile(0.9, sum(rate(x_seconds[5m] smoothed)))': 's',
+    'histogram_avg(rate(x_bytes[5m]))': 'By',
+    'histogram_sum(rate(x_bytes[5m]))': 'By/s',
+    'histogram_count(rate(x_seconds[5m]) </ 2)': '/s',
     'x_bytes * 8': '',
     'x_bytes / 1024': '',
     'count(x_bytes)': '',
@@ -226,6 +252,26 @@ test('in CSV, labels stay text, and values stay numbers', () => {
       `\uFEFFtime,"'=a","constructor","label_value",value`,
       `1970-01-01T00:00:01.500Z,"'=1+1","","a,""b""\nc",-2.5`,
       `1970-01-01T00:00:01.500Z,"' @x","'\tü","",Inf`,
+      '',
+    ],
+  );
+});
+
+test('in CSV, a native histogram has its count, its sum and its buckets, but no value', () => {
+  const buckets = [[3, '-0.5', '0.5', '1'] as const, [0, '1', '2', '2'] as const];
+  const one = seriesFrom({
+    metric: { sum: 'a' },
+    values: [[2, '7']],
+    histograms: [[1, { count: '3', sum: '2.5', buckets }]],
+  });
+  assert.equal(
+    csvOf([{ ...result('x', []), series: [one] }])
+      .join('')
+      .split('\r\n'),
+    [
+      '\uFEFFtime,"label_sum",value,count,sum,buckets',
+      '1970-01-01T00:00:01.000Z,"a",,3,2.5,"[-0.5,0.5]:1 (1,2]:2"',
+      '1970-01-01T00:00:02.000Z,"a",7,,,',
       '',
     ],
   );

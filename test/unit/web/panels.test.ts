@@ -7,7 +7,9 @@ import { fittedAxes, type Line, placeLines } from '../../../web/src/charts/drawn
 import { type Fit, fitAxis } from '../../../web/src/charts/fit-axis.ts';
 import { figuresOf, gaugeOf } from '../../../web/src/panels/figures.ts';
 import { type Frame, framesOf } from '../../../web/src/panels/frames.ts';
+import { withBuckets } from '../../../web/src/panels/heat/bucket-results.ts';
 import { heatRows } from '../../../web/src/panels/heat/heat-rows.ts';
+import { seriesFrom } from '../../../web/src/panels/histograms.ts';
 import { toneOf } from '../../../web/src/panels/look.ts';
 import { htmlOf } from '../../../web/src/panels/markdown.ts';
 import { notesOf } from '../../../web/src/panels/notes.ts';
@@ -232,6 +234,74 @@ test('a heat map has the counts of single buckets, or counts the values itself',
   ] as const;
   assert.equal(rows(result({ format: 'heatmap', unit: 's' }, ...buckets)), ['500 ms: 11,12', '10 s: 4,7', '+Inf: 4,0']);
   assert.equal(rows(result({}, [{ n: 'a' }, 0, 24], [{ n: 'b' }, 0.5, 3])), ['1: 2,', '3: ,1', '24: ,1']);
+});
+
+type Bucket = readonly [lower: number, upper: number, count: number];
+
+/** A series with a native histogram at the times 0, 1, 2 and so on. */
+function native(...samples: (readonly Bucket[])[]) {
+  const text = (value: number) => `${value}`.replace('Infinity', value > 0 ? '+Inf' : 'Inf');
+  const histograms = samples.map((all, time) => {
+    const count = `${all.reduce((sum, bucket) => sum + bucket[2], 0)}`;
+    const buckets = all.map(([lower, upper, own]) => [0, text(lower), text(upper), text(own)] as const);
+    return [time, { count, sum: '1', ...(all.length > 0 && { buckets }) }] as const;
+  });
+  return seriesFrom({ metric: {}, histograms });
+}
+
+function nativeRows(series: Result['series'], own: Partial<PanelSettings> = {}): string[] {
+  const panel = { queries: [], kind: 'heatmap', ...own } as const;
+  const results = withBuckets([result({ series, name: '{{job}}', unit: '/s', boundUnit: 's' })], panel);
+  const drawn = seriesOf(framesOf(results, own.likeGrafana), panel, { start: 0, end: 1, step: 1 });
+  return heatRows(drawn, own.seriesAsRows).rows.map(({ name, points }) => `${name}: ${points.join()}`);
+}
+
+test('a heat map adds up native histograms in the buckets of the coarsest one, and has rows for the empty buckets', () => {
+  const coarse = native([[1, 2, 3]], [[8, 16, 1]]);
+  const fine = native([[Math.SQRT2, 2, 4]], [[2, 2 * Math.SQRT2, 5]]);
+  const rows = ['1 s: 0,0', '2 s: 7,0', '4 s: 0,5', '8 s: 0,0', '16 s: 0,1'];
+  assert.equal(nativeRows([coarse, fine]), rows);
+  // A panel of Grafana needs no `format` for them.
+  assert.equal(nativeRows([coarse, fine], { likeGrafana: true, seriesAsRows: true, unit: 's' }), rows);
+});
+
+test('a heat map has the buckets around and below zero, custom ones, and no observations', () => {
+  const signed = native([[-2, -1, 1]], [[-(2 ** -128), 2 ** -128, 2]]);
+  assert.equal(nativeRows([signed], { unit: 'none' }), ['-2: 0,0', '-1: 1,0', '0: 0,2']);
+  const custom = native([[-Infinity, 0.1, 1]], [[0.3, 5, 2]]);
+  const rows = ['100 ms: 1,0', '300 ms: 0,0', '5 s: 0,2', '+Inf: 3,0'];
+  assert.equal(nativeRows([custom, native([[5, Infinity, 3]])]), rows);
+  assert.equal(nativeRows([native([], [])]), ['+Inf: 0,0']);
+});
+
+test('a heat map of any native histograms has few rows, and loses no observation', () => {
+  const bucket = fc.tuple(fc.integer({ min: -4, max: 8 }), fc.integer({ min: -60, max: 60 }), fc.boolean());
+  fc.assert(
+    fc.property(fc.array(bucket, { minLength: 1, maxLength: 200 }), (all) => {
+      const buckets = all.map(([schema, index, isNegative]): Bucket => {
+        const boundOf = (at: number) => 2 ** (at * 2 ** -schema);
+        return isNegative ? [-boundOf(index), -boundOf(index - 1), 1] : [boundOf(index - 1), boundOf(index), 1];
+      });
+      const counts = nativeRows([native(buckets)]).map((row) => Number(/: (\d+),$/.exec(row)?.[1]));
+      assert.ok(counts.length <= 70, `${counts.length} rows`);
+      assert.is(reduce(counts, 'sum'), all.length);
+    }),
+  );
+});
+
+test('other panels show the count of a native histogram, and every panel says what it does with a mix', () => {
+  const histograms = result({ series: [native([[1, 2, 3]], [[1, 2, 5]])] });
+  assert.is(figures({}, histograms)[0]?.text, '5');
+  const notes = (kind: PanelSettings['kind'], ...results: Result[]) =>
+    notesOf(results, { queries: [], kind, likeGrafana: true }).map(({ text }) => text);
+  assert.match(notes('gauge', histograms).join(), /^Each histogram is shown as its count.*histogram_quantile/);
+  assert.equal(notes('heatmap', histograms), []);
+  const changing = seriesFrom({ metric: {}, values: [[1, '7']], histograms: [[0, { count: '3', sum: '9' }]] });
+  assert.equal(changing.samples.join(' '), '0,3 1,7');
+  assert.match(notes('chart', result({ series: [changing] })).join(), /^The result mixes numbers with histograms/);
+  assert.equal(notes('heatmap', histograms, result({ promql: 'classic' }, [{ le: '1' }, 4])), [
+    'classic: Only native histograms are drawn. The numbers of 1 series are left out.',
+  ]);
 });
 
 test('a sum of too many series says that some are missing', () => {

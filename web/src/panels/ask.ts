@@ -2,6 +2,7 @@
 import { NOT_REPORTED } from '../../../src/core/data/promql/warnings.ts';
 import { reasonOf } from '../answers/words.ts';
 import { ApiError, isTransient, type Json, request } from '../parts/api.ts';
+import { hasHistograms, seriesFrom } from './histograms.ts';
 import { unitOfMetric } from './metadata.ts';
 import type { PanelQuery } from './panel-spec.ts';
 import { readQuery } from './read-query.ts';
@@ -29,10 +30,7 @@ export interface Results {
 }
 
 function seriesIn({ data }: Json<'PrometheusResult'>): ResultSeries[] {
-  if (data.resultType === 'matrix')
-    return data.result.map(({ metric, values = [] }) => ({ labels: metric, samples: values }));
-  if (data.resultType === 'vector')
-    return data.result.map(({ metric, value }) => ({ labels: metric, samples: value ? [value] : [] }));
+  if (data.resultType === 'matrix' || data.resultType === 'vector') return data.result.map(seriesFrom);
   return [{ labels: {}, samples: [data.result] }];
 }
 
@@ -69,12 +67,15 @@ async function askOne(query: PanelQuery, grid: Grid, { largest, isBare, signal }
   ]);
   const units = new Map(metrics.map((name, at) => [name, ofMetrics[at]]));
   const content = contentOf(answer, isBare);
-  const derived = facts.unit((name) => units.get(name) ?? '');
+  const ofMetric = (name: string) => units.get(name) ?? '';
+  // The count of a histogram does not have the unit of its observations.
+  const derived = facts.unit(content.series.some(hasHistograms) ? () => '' : ofMetric);
   const newest = content.series.map(({ samples }) => numberOf(samples.at(-1)?.[1] ?? '0'));
   return {
     promql: query.promql,
     type: answer.data.resultType === 'string' ? 'string' : facts.isRaw ? 'samples' : 'values',
     unit: isBare ? 'plain' : unitOfResult(derived, sent, newest),
+    boundUnit: isBare ? 'plain' : facts.boundUnit(ofMetric),
     ...content,
     asked: { ...own, query: sent, step: isInstant ? 0 : step },
     ...(!query.instant && { step }),

@@ -3,7 +3,7 @@
 import { Subscription } from 'rxjs';
 import { client } from '../parts/api.ts';
 import { type Asking, contentOf, type Results } from './ask.ts';
-import type { Grid, Result } from './results.ts';
+import type { Grid, Result, ResultSeries } from './results.ts';
 
 /** A connection has 64 subscriptions, and the rest of the page needs some. */
 const STREAMS_MAX = 48;
@@ -28,8 +28,11 @@ export interface Following extends Asking {
 const grainOf = (asked: Grid, grid: Grid): number =>
   grid.stepping?.isOverTime || asked.isFromMidnight ? asked.step || grid.step : 1;
 
+const sizeOf = ({ samples, histograms = [] }: ResultSeries): number =>
+  histograms.reduce((sum, [, { buckets = [] }]) => sum + buckets.length, samples.length);
+
 function suitsStreams({ results, grid }: Results): boolean {
-  const samples = results.flatMap(({ series }) => series).reduce((sum, one) => sum + one.samples.length, 0);
+  const samples = results.flatMap(({ series }) => series).reduce((sum, one) => sum + sizeOf(one), 0);
   const slides = ({ asked, promql }: Result) =>
     asked &&
     asked.end % grainOf(asked, grid) === 0 &&
@@ -51,9 +54,11 @@ export function streamPace(answer: Results, everyMs: number): number | null {
 function endingAt(end: number, result: Result): Result {
   const { asked, type, series } = result;
   if (asked === undefined || asked.isFromMidnight || type !== 'values') return result;
-  const moved = series.map(({ labels, samples }) => ({
+  const move = <Value>([time, value]: readonly [number, Value]) => [time + end - asked.end, value] as const;
+  const moved = series.map(({ labels, samples, histograms }) => ({
     labels,
-    samples: samples.map(([time, value]) => [time + end - asked.end, value] as const),
+    samples: samples.map(move),
+    ...(histograms && { histograms: histograms.map(move) }),
   }));
   return { ...result, series: moved };
 }

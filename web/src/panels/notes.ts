@@ -1,6 +1,8 @@
 // Everything that makes the picture of a panel less than the whole truth.
 import { isOverTime } from '../../../src/core/features/saved-dashboards/model.ts';
 import { count } from '../parts/format.ts';
+import { wantsBuckets } from './heat/bucket-results.ts';
+import { hasHistograms, hasNumbers } from './histograms.ts';
 import { asWritten, type PanelSettings } from './panel-spec.ts';
 import { numberOf, type Result } from './results.ts';
 
@@ -39,11 +41,30 @@ function remarksOf(result: Result, panel: PanelSettings): string[] {
   ].filter((note) => note !== false);
 }
 
+/** @param hasBuckets true if the panel draws the buckets of any native histogram. */
+function histogramNotes(result: Result, panel: PanelSettings, hasBuckets: boolean): Note[] {
+  const numbers = result.series.filter(hasNumbers).length;
+  const histograms = result.series.filter(hasHistograms).length;
+  if (hasBuckets && wantsBuckets(result, panel)) {
+    const text = `Only native histograms are drawn. The numbers of ${count(numbers, 'series', 'series')} are left out.`;
+    return numbers === 0 ? [] : [{ text, kind: 'warning' }];
+  }
+  if (histograms === 0) return [];
+  const what =
+    numbers === 0
+      ? 'Each histogram is shown as its count of observations.'
+      : `The result mixes numbers with histograms, which are shown as their counts (${count(histograms, 'series', 'series')}).`;
+  const way = result.type === 'values' ? ' For a quantile, put histogram_quantile(0.99, …) around the query.' : '';
+  return [{ text: what + way, kind: 'warning' }];
+}
+
 /** A note that all queries have is given once. Others name their query. */
 export function notesOf(results: readonly Result[], panel: PanelSettings): Note[] {
+  const hasBuckets = results.some((result) => wantsBuckets(result, panel) && result.series.some(hasHistograms));
   const each = results.map((result): Note[] => [
     ...(result.problem === '' ? [] : [{ text: result.problem, kind: 'problem' } as const]),
     ...noneOf(result, panel),
+    ...histogramNotes(result, panel, hasBuckets),
     ...remarksOf(result, panel).map((text) => ({ text, kind: 'remark' }) as const),
     ...result.warnings.map((text) => ({ text, kind: 'warning' }) as const),
   ]);

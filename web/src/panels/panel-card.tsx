@@ -11,17 +11,18 @@ import { dayAndSecond } from '../parts/format.ts';
 import { ExploreLink, whenOf } from './explore-link.tsx';
 import { figuresOf } from './figures.ts';
 import { framesOf, joinedFrame, lengthOf } from './frames.ts';
+import { withBuckets } from './heat/bucket-results.ts';
+import { PanelHeat } from './heat/panel-heat.tsx';
 import { patternProblems, show } from './look.ts';
 import { type Note, notesOf } from './notes.ts';
 import { rangeProblems } from './own-range.ts';
 import { type OverTime, PanelChart, type Threshold } from './panel-chart.tsx';
 import type { PanelResults } from './panel-data.ts';
 import { PanelBars, PanelGauges, PanelNumbers, PanelPie, ToneMark } from './panel-figures.tsx';
-import { PanelHeat } from './heat/panel-heat.tsx';
 import { asWritten, KINDS, type PanelSettings, type PanelSpec } from './panel-spec.ts';
 import { PanelTable } from './panel-table.tsx';
 import { Description, Markdown } from './panel-text.tsx';
-import { labelOf, type Result } from './results.ts';
+import type { Result } from './results.ts';
 import { repeatsTime, seriesOf } from './series.ts';
 import { bandsOf } from './states.ts';
 import { titleWithMacros } from './steps.ts';
@@ -60,11 +61,7 @@ function contentOf(given: readonly Result[], answer: PanelResults, panel: PanelS
   const type = given.find(({ series }) => series.length > 0)?.type;
   const isRaw = type === 'samples' && !likeGrafana;
   const kind = isRaw || answer.kind === 'table' ? 'table' : type === 'string' ? 'number' : answer.kind;
-  const hasBuckets = ({ series }: Result) => series.every(({ labels }) => labelOf(labels, 'le') !== '');
-  const results = given.map((result): Result => {
-    const isHistogram = kind === 'heatmap' && !likeGrafana && hasBuckets(result);
-    return isHistogram ? { ...result, format: 'heatmap' } : result;
-  });
+  const results = withBuckets(given, { ...panel, kind });
   const isOwn = kind === 'table' && !likeGrafana && results.every(({ format }) => format === undefined);
   const { frames, notes } = transform(isOwn ? [joinedFrame(results)] : framesOf(results, likeGrafana), transformations);
   const series = isOverTime(kind) ? seriesOf(frames, panel, answer.grid) : [];
@@ -73,7 +70,7 @@ function contentOf(given: readonly Result[], answer: PanelResults, panel: PanelS
     kind === 'table' ? frames.every((frame) => lengthOf(frame) === 0) : series.length + figures.length === 0;
   const form = isEmpty ? 'empty' : kind === 'stack' ? 'chart' : kind;
   const all: Note[] = [
-    ...notesOf(results, { ...panel, kind: answer.kind }),
+    ...notesOf(given, { ...panel, kind: answer.kind }),
     ...notes.map((text) => ({ text, kind: 'remark' }) as const),
     ...(isOverTime(kind) && frames.some(repeatsTime) ? [MIXED] : []),
   ];

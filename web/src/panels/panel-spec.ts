@@ -16,6 +16,7 @@ export interface PanelQuery extends Omit<Query, 'name'> {
 export const KINDS = [
   ['chart', 'Chart'],
   ['stack', 'Stack'],
+  ['heatmap', 'Heat map'],
   ['table', 'Table'],
   ['number', 'Number'],
 ] as const;

@@ -18,15 +18,18 @@ export interface QueryFacts {
   readonly hosts: readonly string[];
   /** The unit of the result, given those of the metrics. */
   unit(unitOfMetric: (name: string) => string): string;
+  /** The unit of the bounds, if the result is a histogram or has its buckets. */
+  boundUnit(unitOfMetric: (name: string) => string): string;
 }
 
 const PER_SECOND = /^(?:rate|irate|deriv)$/;
 const KEEPS_UNIT =
-  /^(?:abs|ceil|floor|round|clamp.*|i?delta|increase|predict_linear|double_exp.*|label_.*|sort.*|scalar|vector|(?:avg|min|max|sum|first|last|quantile|stddev|mad)_over_time|sum|avg|min|max|quantile|stddev|topk|bottomk|limitk)$/;
+  /^(?:abs|ceil|floor|round|clamp.*|i?delta|increase|predict_linear|double_exp.*|label_.*|sort.*|scalar|vector|(?:avg|min|max|sum|first|last|quantile|stddev|mad)_over_time|sum|avg|min|max|quantile|stddev|topk|bottomk|limitk|histogram_sum)$/;
+const LIKE_BOUNDS = /^histogram_(?:quantile|avg|stddev)$/;
 const IS_TIME = /^(?:time|timestamp|ts_of_.*)$/;
 const TAKES_LAST = /^(?:quantile.*|topk|bottomk|limitk|histogram_quantile)$/;
 const COMPARISON = /^(?:[=!]=|[<>]=?)$/;
-const WRAPPER = /^(?:PromQL|ParenExpr|OffsetExpr|StepInvariantExpr)$/;
+const WRAPPER = /^(?:PromQL|ParenExpr|OffsetExpr|StepInvariantExpr|AnchoredExpr|SmoothedExpr)$/;
 const CALL = /^(?:FunctionCall|AggregateExpr)$/;
 /** Deeper queries get no unit, because reading them could overflow the stack. */
 const DEPTH_MAX = 200;
@@ -66,6 +69,10 @@ export function readQuery(text: string): QueryFacts {
     stringOf(selector.getChild('LabelMatchers')?.getChild('QuotedLabelName')) ||
     (valueOf(selector, '__name__') ?? '');
 
+  /** The bounds of buckets have the unit of the histogram's sum. */
+  const boundUnitOf = (node: Node | undefined, ofMetric: (name: string) => string, depth: number): string =>
+    unitOf(node, (name) => ofMetric(name.replace(/_bucket$/, '_sum')), depth)?.replace(/\/s$/, '') ?? '';
+
   function unitOf(node: Node | undefined, ofMetric: (name: string) => string, depth: number): Unit {
     if (node === undefined || depth > DEPTH_MAX) return '';
     const inner = (part: Node | undefined, of = ofMetric) => unitOf(part, of, depth + 1);
@@ -77,9 +84,8 @@ export function readQuery(text: string): QueryFacts {
       const fn = textOf(parts[0]).toLowerCase();
       const args = partsOf(node.getChild('FunctionCallBody'));
       const operand = TAKES_LAST.test(fn) ? args.at(-1) : args[0];
-      // The bounds of buckets have the unit of the histogram's sum.
-      if (fn === 'histogram_quantile')
-        return inner(operand, (name) => ofMetric(name.replace(/_bucket$/, '_sum')))?.replace(/\/s$/, '') ?? '';
+      if (LIKE_BOUNDS.test(fn)) return boundUnitOf(operand, ofMetric, depth + 1);
+      if (fn === 'histogram_count') return inner(operand, () => '');
       if (fn === 'histogram_fraction') return '1';
       if (PER_SECOND.test(fn)) return `${inner(operand) ?? ''}/s`;
       return KEEPS_UNIT.test(fn) ? inner(operand) : IS_TIME.test(fn) ? 's' : '';
@@ -87,7 +93,7 @@ export function readQuery(text: string): QueryFacts {
     if (node.name !== 'BinaryExpr') return inner(parts[0]);
     const [left, right, op] = [inner(parts[0]), inner(parts.at(-1)), textOf(parts[1]).toLowerCase()];
     if (COMPARISON.test(op)) return node.getChild('BoolModifier') === null ? (left ?? right) : '';
-    if (op === 'and' || op === 'unless') return left;
+    if (op === 'and' || op === 'unless' || op === '</' || op === '>/') return left;
     if (op === 'or' || op === '+' || op === '-') return (left ?? right) === (right ?? left) ? (left ?? right) : '';
     if (op === '/') return quotient(left, right, /^\(*count\b/.test(textOf(parts[0])));
     // A constant factor converts to another unit, such as bits or percent. A join with `…_info` multiplies by 1.
@@ -107,6 +113,7 @@ export function readQuery(text: string): QueryFacts {
     metrics: [...new Set(selectors.map(nameOf))].filter(Boolean),
     hosts: hosts.includes('') ? [] : [...new Set(hosts)],
     unit: (ofMetric) => unitOf(tree.topNode, ofMetric, 0) ?? '',
+    boundUnit: (ofMetric) => boundUnitOf(tree.topNode, ofMetric, 0),
   };
 }
 

@@ -4,16 +4,28 @@ import { asWritten, type PanelQuery } from './panel-spec.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 
+/** A native histogram, as in Prometheus's API. */
+export interface Histogram {
+  readonly count: string;
+  readonly sum: string;
+  /** Those that are not empty. The rule says which bounds belong to the bucket: 0 the upper one, 1 the lower one, 2 neither, and 3 both. */
+  readonly buckets?: readonly (readonly [rule: number, lower: string, upper: string, count: string])[];
+}
+
 export interface ResultSeries {
   readonly labels: Labels;
   /** Seconds since 1970, and the value as Prometheus writes it. */
   readonly samples: readonly (readonly [time: number, value: string])[];
+  /** Missing if it has none. `samples` has the count of each. */
+  readonly histograms?: readonly (readonly [time: number, value: Histogram])[];
 }
 
 export interface Result extends PanelQuery {
   /** `samples` are those of a range vector, at their own times. */
   readonly type: 'values' | 'samples' | 'string';
   readonly unit: string;
+  /** The unit of the bounds, if the series are histograms or their buckets. */
+  readonly boundUnit?: string;
   readonly series: readonly ResultSeries[];
   /** The seconds between its samples. Other queries of the panel may have shorter steps. */
   readonly step?: number;

@@ -87,7 +87,11 @@ function useOwnNames(): Accessor<readonly MetricChoice[]> {
   const names = useSeriesNames();
   return () => [
     ...mainMetrics,
-    ...names().map(({ id, isCounter }) => ({ ...metricOf(id), fn: isCounter ? 'rate' : 'avg' })),
+    ...names().map(({ id, isCounter, promql }) =>
+      promql === undefined
+        ? { ...metricOf(id), fn: isCounter ? 'rate' : 'avg' }
+        : { id: promql, label: `${id} (histogram, opens Explore)`, fn: '', isQuery: true },
+    ),
   ];
 }
 
@@ -101,7 +105,8 @@ function Choices(props: ChooserProps & { onClose: () => void }) {
   const all = createMemo((props.useChoices ?? useOwnNames)());
   const matching = createMemo(() => {
     const words = search().toLowerCase().split(/\s+/).filter(Boolean);
-    return all().filter(({ id, label }) => words.every((word) => `${id} ${label}`.toLowerCase().includes(word)));
+    const textOf = ({ id, label, isQuery }: MetricChoice) => (isQuery ? label : `${id} ${label}`).toLowerCase();
+    return all().filter((choice) => words.every((word) => textOf(choice).includes(word)));
   });
   /** The list may lack the metric: it comes from a few hosts, or from one hour. */
   function offers(id: string): MetricChoice[] {

@@ -1,4 +1,5 @@
 // Tells which series mean what the agent's mean.
+import { COUNT_PART, PART_LABEL, partOf } from '../../../src/core/data/histograms/parts.ts';
 import { COLLECTOR_LABELS, SHARES } from '../../../src/core/data/host-figures/derived.ts';
 import { OLD_DISKS, OLD_INTERFACES } from '../../../src/core/data/host-figures/devices.ts';
 import type { Series } from '../stream/rows.ts';
@@ -11,6 +12,10 @@ export function isForeign({ metric, labels }: Pick<Series, 'metric' | 'labels'>)
   const isOfState = (label: string) => SHARES.includes(metric) && /\.(?:state|mode)$/.test(label);
   return Object.keys(labels).some((label) => COLLECTOR_LABELS.includes(label) || label === 'type' || isOfState(label));
 }
+
+/** A native histogram is stored as several series. They are no measurements, and only the count means something by itself. */
+export const isHistogramPart = (series: Pick<Series, 'labels'>): boolean => partOf(series) !== undefined;
+export const countPartOf = (metric: string): string => `${metric}{${PART_LABEL}=${COUNT_PART}}`;
 
 /** Agents of release 0.1.0 report no totals. For them, the devices count whose names begin like those of physical ones. */
 const DEVICES = {

@@ -2,8 +2,10 @@
 import { type Accessor, createMemo } from 'solid-js';
 import { type Answer, fresh, lastValue } from '../answers/answer.ts';
 import { createAnswer } from '../answers/read.ts';
+import { rangeOf, selector, translate } from '../panels/write-query.ts';
 import { request } from '../parts/api.ts';
 import type { Series } from '../stream/rows.ts';
+import { isHistogramPart } from './agent-series.ts';
 import { rowsOf } from './host-rows.ts';
 import { fetchHosts } from './long-lists.ts';
 import { mainMetrics, type Metric } from './metrics.ts';
@@ -13,6 +15,8 @@ export interface SeriesName {
   /** `name`, or `name{label=value}` with a label that is a state, a mode or a direction. */
   readonly id: string;
   readonly isCounter: boolean;
+  /** Only for a native histogram, which has no single value to compare: the query for it in Explore. */
+  readonly promql?: string;
 }
 
 const HOSTS_SAMPLED = 12;
@@ -23,7 +27,14 @@ const MISSING_EVERY_MS = 10_000;
 const KNOWN = fresh(undefined);
 const KIND_LABEL = /\.(state|mode|direction)$/;
 
-function namesOf({ metric, labels, isCounter }: Series): SeriesName[] {
+function namesOf(series: Series): SeriesName[] {
+  const { metric, labels, isCounter } = series;
+  if (isHistogramPart(series)) {
+    const found = Object.hasOwn(labels, '__utf8__') ? selector(metric) : translate(metric, [], series);
+    return [
+      { id: metric, isCounter, promql: `histogram_quantile(0.99, sum by (instance) (rate(${found}${rangeOf(300)})))` },
+    ];
+  }
   const kinds = Object.entries(labels).filter(([key]) => KIND_LABEL.test(key));
   return [metric, ...kinds.map(([key, value]) => `${metric}{${key}=${value}}`)].map((id) => ({ id, isCounter }));
 }

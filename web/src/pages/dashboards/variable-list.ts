@@ -8,6 +8,7 @@ import { fillMacros } from '../../../../src/core/features/saved-dashboards/varia
 import { lastValue } from '../../answers/answer.ts';
 import { createAnswer } from '../../answers/read.ts';
 import type { Range, TimeView } from '../../charts/time-view.ts';
+import { seriesFrom } from '../../panels/histograms.ts';
 import { request } from '../../parts/api.ts';
 import { type Option, optionsOf, seriesText } from './variable-options.ts';
 
@@ -41,10 +42,11 @@ async function ask(question: Question, [from, to]: Range, signal: AbortSignal): 
       const { data, ...rest } = await request('POST /prometheus/api/v1/query', { form: asked, signal });
       if (data.resultType === 'matrix') throw new Error('query_result needs a query without a range at its end');
       if (data.resultType !== 'vector') return { ...rest, data: [data.result[1]] };
-      const lines = data.result.map(({ metric, value, histogram }) => {
-        const [seconds, text] = value ?? [histogram?.[0] ?? 0, histogram?.[1].count];
-        return `${seriesText(metric)} ${text} ${seconds * 1000}`;
-      });
+      const lines = data.result
+        .map(seriesFrom)
+        .flatMap(({ labels, samples }) =>
+          samples.map(([time, text]) => `${seriesText(labels)} ${text} ${time * 1000}`),
+        );
       return { ...rest, data: lines };
     }
     default: {

@@ -1,11 +1,24 @@
 // The builder: a metric, hosts, filters, a function and a grouping, which make a query.
 import { createMemo, createSignal, Show } from 'solid-js';
+import { lastValue } from '../../answers/answer.ts';
+import { createAnswer } from '../../answers/read.ts';
 import { hasDerived } from '../../panels/derived.ts';
+import { isNativeHistogram } from '../../panels/metadata.ts';
+import { readQuery } from '../../panels/read-query.ts';
 import { derivedMatchers, selector, translate } from '../../panels/write-query.ts';
 import { type MetricChoice, MetricChooser } from '../../parts/metric-chooser.tsx';
 import { mainMetrics } from '../../store/metrics.ts';
 import { Filters, GroupBy, Suggesting } from './builder-fields.tsx';
-import { AGGREGATIONS, type Choice, choiceOf, FUNCTIONS, NO_CHOICE, queryOf, SPANS } from './choice.ts';
+import {
+  aggregationsFor,
+  type Choice,
+  choiceOf,
+  functionsFor,
+  NO_CHOICE,
+  queryOf,
+  SPANS,
+  USUAL_FIGURE,
+} from './choice.ts';
 import type { Names } from './names.ts';
 import { Select } from '../../parts/select.tsx';
 
@@ -31,6 +44,11 @@ const usualChoice = (metric: string, fn: string) => ({
   by: fn === 'max' ? ['instance'] : [],
 });
 
+async function isHistogram(metric: string): Promise<boolean> {
+  const [name] = readQuery(metric).metrics;
+  return name !== undefined && isNativeHistogram(name);
+}
+
 function choicesOf(metrics: readonly string[]): MetricChoice[] {
   const all = new Set(metrics);
   const hasSibling = (name: string) =>
@@ -55,6 +73,15 @@ export function Builder(props: {
   const choice = createMemo(() => choiceOf(props.promql, [...presets.keys()]));
   const change = (changes: Partial<Choice>) => props.onChange(queryOf({ ...(choice() ?? NO_CHOICE), ...changes }));
   const label = () => presets.get(choice()?.metric ?? '') ?? choice()?.metric ?? 'Choose a metric';
+  const isNative = createAnswer({
+    input: () => (presets.has(choice()?.metric ?? '') ? null : (choice()?.metric ?? null)),
+    ask: isHistogram,
+  });
+  async function choose(metric: string, fn: string): Promise<void> {
+    if (choiceOf(metric) === null) return props.onChange(metric);
+    const isFigured = !presets.has(metric) && (await isHistogram(metric));
+    change({ ...usualChoice(metric, fn), ...(isFigured && { fn: USUAL_FIGURE, aggregation: 'sum' }) });
+  }
   function useChoices() {
     const [others, setOthers] = createSignal<readonly MetricChoice[]>([]);
     void props.names.values('__name__', '').then((metrics) => setOthers(choicesOf(metrics)));
@@ -68,7 +95,7 @@ export function Builder(props: {
         useChoices={useChoices}
         isOpen={props.isChoosing}
         onOpen={props.onChoosing}
-        onChoose={(id, fn) => (choiceOf(id) === null ? props.onChange(id) : change(usualChoice(id, fn)))}
+        onChoose={(id, fn) => void choose(id, fn)}
       />
       <Show
         when={choice()}
@@ -86,7 +113,12 @@ export function Builder(props: {
               onChange={(text) => change({ hosts: text.split(/[\s,]+/).filter(Boolean) })}
             />
             <Filters choice={chosen()} names={props.names} onChange={change} />
-            <Select label="Function" options={FUNCTIONS} chosen={chosen().fn} onChoose={(fn) => change({ fn })} />
+            <Select
+              label="Function"
+              options={functionsFor(chosen(), lastValue(isNative()) === true)}
+              chosen={chosen().fn}
+              onChoose={(fn) => change({ fn })}
+            />
             <Show when={chosen().fn !== ''}>
               <Select
                 label="Span"
@@ -97,7 +129,7 @@ export function Builder(props: {
             </Show>
             <Select
               label="Lines"
-              options={AGGREGATIONS}
+              options={aggregationsFor(chosen().fn)}
               chosen={chosen().aggregation}
               onChoose={(aggregation) => change({ aggregation })}
             />

@@ -12,6 +12,33 @@ export const FUNCTIONS = [
   ['min_over_time', 'Minimum'],
 ] as const;
 
+/** The numbers that sum up a histogram. Each is the beginning of a call. The builder applies it to the rate. */
+export const FIGURES = [
+  ['histogram_quantile(0.5, ', 'Median'],
+  ['histogram_quantile(0.9, ', '90th percentile'],
+  ['histogram_quantile(0.99, ', '99th percentile'],
+  ['histogram_avg(', 'Average'],
+  ['histogram_count(', 'Count'],
+] as const;
+
+export const USUAL_FIGURE = FIGURES[2][0];
+const isFigure = (fn: string): boolean => FIGURES.some(([known]) => known === fn);
+const isClassic = (metric: string): boolean => metric.endsWith('_bucket') || metric.endsWith('_bucket"}');
+
+type Options = readonly (readonly [string, string])[];
+
+/** A classic histogram has its count and its sum in other metrics. A native one has no highest or lowest value. */
+export function functionsFor({ metric, fn }: Choice, isNative: boolean): Options {
+  if (!isNative && !isFigure(fn) && !isClassic(metric)) return FUNCTIONS;
+  const figures = FIGURES.map(
+    ([id, text]) => [id, id === 'histogram_count(' ? 'Observations per second' : text] as const,
+  );
+  if (!isNative && isClassic(metric))
+    return [...FUNCTIONS, ...figures.filter(([id]) => id === fn || id.startsWith('histogram_quantile'))];
+  const ofBuckets = FUNCTIONS.filter(([id]) => id === fn || !id.endsWith('_over_time'));
+  return [...figures, ...ofBuckets.map(([id, text]) => [id, `Buckets: ${text.toLowerCase()}`] as const)];
+}
+
 export const SPANS = [
   [rangeOf(10), 'over 10 s'],
   [rangeOf(60), 'over 1 min'],
@@ -27,6 +54,9 @@ export const AGGREGATIONS = [
   ['min', 'Lowest of series'],
   ['count', 'Number of series'],
 ] as const;
+
+/** Histograms can only be added up. */
+export const aggregationsFor = (fn: string): Options => (isFigure(fn) ? AGGREGATIONS.slice(0, 2) : AGGREGATIONS);
 
 export const COMPARISONS = [
   ['=', 'is'],
@@ -68,7 +98,12 @@ function withMatchers(metric: string, matchers: readonly string[]): string {
   return list === '' ? metric : metric.endsWith('}') ? `${metric.slice(0, -1)}, ${list}}` : `${metric}{${list}}`;
 }
 
-export function queryOf({ metric, filters, hosts, fn, range, aggregation, by }: Choice): string {
+export function queryOf(choice: Choice): string {
+  const { metric, filters, hosts, fn, range, aggregation, by } = choice;
+  if (isFigure(fn)) {
+    const kept = isClassic(metric) ? [...new Set([...by, 'le'])] : by;
+    return `${fn}${queryOf({ ...choice, fn: 'rate', aggregation: aggregation && 'sum', by: kept })})`;
+  }
   const series = withMatchers(metric, [...filters.map(filterText), hostsText(hosts)]);
   const values = fn === '' ? series : `${fn}(${series}${range})`;
   const grouping = by.length === 0 ? '' : ` by (${by.map(labelName).join(', ')}) `;
@@ -117,6 +152,13 @@ function seriesIn(selector: Node, textOf: TextOf, presets: readonly string[]) {
     : { metric: metricWith(fixed), filters: filters.filter((_, at) => at !== hostsAt), hosts };
 }
 
+/** @param inner the choice for the argument of the figure. */
+function withFigureChosen(fn: string, inner: Choice | null): Choice | null {
+  if (inner?.fn !== 'rate' || !aggregationsFor(fn).some(([known]) => known === inner.aggregation)) return null;
+  if (!isClassic(inner.metric) || inner.aggregation === '') return { ...inner, fn };
+  return inner.by.includes('le') ? { ...inner, fn, by: inner.by.filter((label) => label !== 'le') } : null;
+}
+
 /**
  * Null unless the builder can write a query that means the same.
  * @param presets selectors that are offered as metrics. Their matchers are not shown as filters.
@@ -129,6 +171,9 @@ export function choiceOf(promql: string, presets: readonly string[] = []): Choic
     enter: ({ type }) => void (isPlain &&= !type.isError && !/^(?:LineComment|Without)$/.test(type.name)),
   });
   let node = isPlain ? tree.topNode.firstChild : null;
+  const operand = partsOf(node?.getChild('FunctionCallBody') ?? null).at(-1);
+  const call = promql.slice(node?.from, operand?.from).replace(/\s/g, '').replace(',', ', ');
+  if (operand !== undefined && isFigure(call)) return withFigureChosen(call, choiceOf(textOf(operand), presets));
   /** Steps into a call of one of these, and returns its name. */
   function enter(kind: string, names: readonly (readonly [string, string])[]): string {
     const [name, args] = [textOf(node?.firstChild), partsOf(node?.getChild('FunctionCallBody') ?? null)];
@@ -144,4 +189,12 @@ export function choiceOf(promql: string, presets: readonly string[] = []): Choic
   const range = fn === '' ? NO_CHOICE.range : promql.slice(selector.to, node?.to).trim();
   const series = seriesIn(selector, textOf, presets);
   return series && { ...series, fn, range, aggregation, by };
+}
+
+/** The query for one of the `FIGURES` of a histogram. A plain selector gets a rate, because it counts since the start of its program. */
+export function withFigure(promql: string, fn: string): string {
+  const choice = choiceOf(promql);
+  if (choice?.fn === '' && /^(?:sum)?$/.test(choice.aggregation)) return queryOf({ ...choice, fn });
+  // The query may end in a comment.
+  return `${fn}${promql.trim()}${promql.includes('#') ? '\n' : ''})`;
 }

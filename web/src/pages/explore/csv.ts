@@ -1,5 +1,6 @@
-// Results as CSV (RFC 4180): a row for each value, and a column for each label.
-import { labelNames, labelOf, type Result } from '../../panels/results.ts';
+// Results as CSV (RFC 4180): a row for each value, and a column for each label. A native histogram has three more columns instead of a value.
+import { bucketsText, hasHistograms } from '../../panels/histograms.ts';
+import { type Histogram, labelNames, labelOf, type Result } from '../../panels/results.ts';
 
 /** Spreadsheets run a cell that begins like a formula, even in quotes. An apostrophe makes it text. */
 const textCell = (text: string): string =>
@@ -39,7 +40,11 @@ export function forSpreadsheets(locale: string, timeZone: string): Dialect {
 export function csvOf(results: readonly Result[], dialect = FOR_PROGRAMS): string[] {
   const { separator } = dialect;
   const labels = labelNames(results.flatMap(({ series }) => series));
-  const own = ['time', ...(results.length > 1 ? ['query'] : []), 'value'];
+  const first = results.length > 1 ? ['query'] : [];
+  const ofHistograms = results.some(({ series }) => series.some(hasHistograms)) ? ['count', 'sum', 'buckets'] : [];
+  const own = ['time', ...first, 'value', ...ofHistograms];
+  const histogramCells = (one: Histogram) =>
+    ['', dialect.number(one.count), dialect.number(one.sum), textCell(bucketsText(one))].join(separator);
   const unused = (name: string): string =>
     own.includes(name) || labels.includes(name) ? unused(`label_${name}`) : name;
   const heads = labels.map((name) => textCell(own.includes(name) ? unused(name) : name));
@@ -48,13 +53,17 @@ export function csvOf(results: readonly Result[], dialect = FOR_PROGRAMS): strin
     series.map((one) => {
       const texts = [...(results.length > 1 ? [promql] : []), ...labels.map((name) => labelOf(one.labels, name))];
       const cells = texts.map((text) => textCell(text) + separator).join('');
+      const histograms = new Map(one.histograms);
       return one.samples
         .map(([time, value]) => {
           if (!times.has(time)) times.set(time, dialect.time(Math.round(time * 1000)));
-          return `${times.get(time)}${separator}${cells}${type === 'string' ? textCell(value) : dialect.number(value)}\r\n`;
+          const histogram = histograms.get(time);
+          const plain = type === 'string' ? textCell(value) : dialect.number(value);
+          const last = histogram ? histogramCells(histogram) : plain + separator.repeat(ofHistograms.length);
+          return `${times.get(time)}${separator}${cells}${last}\r\n`;
         })
         .join('');
     }),
   );
-  return [`\uFEFF${[dialect.timeHeading, ...own.slice(1, -1), ...heads, 'value'].join(separator)}\r\n`, ...rows];
+  return [`\uFEFF${[dialect.timeHeading, ...first, ...heads, 'value', ...ofHistograms].join(separator)}\r\n`, ...rows];
 }

@@ -51,6 +51,13 @@ const colours = HighlightStyle.define([
 /** A query that takes longer to parse is checked only by the brokers. */
 const PARSE_MS = 200;
 
+/** The extension does not suggest these. They can stand where an operator can. */
+const NEWER_WORDS: readonly Completion[] = [
+  { label: 'anchored', type: 'keyword', info: 'Use the samples at both ends of the range, without extrapolation' },
+  { label: 'smoothed', type: 'keyword', info: 'Interpolate between the samples around each end of the range' },
+  ...['bitand', 'bitor', 'bitxor'].map((label) => ({ label })),
+];
+
 const errorChanged = StateEffect.define();
 
 function completion(names: Names) {
@@ -81,7 +88,9 @@ function completion(names: Names) {
   return {
     async promQL(context) {
       const found = await all.promQL(context);
-      return found && { ...found, options: found.options.filter(isSupported).map(quoted) };
+      if (found === null) return null;
+      const newer = found.options.some(({ label }) => label === 'atan2') ? NEWER_WORDS : [];
+      return { ...found, options: [...found.options.filter(isSupported).map(quoted), ...newer] };
     },
   } satisfies typeof all;
 }

@@ -38,6 +38,7 @@ import { Builder, exampleQuery } from './builder.tsx';
 import { choiceOf } from './choice.ts';
 import { Download } from './download.tsx';
 import './explore.css';
+import { HistogramOffers } from './histogram-offers.tsx';
 import { createNames } from './names.ts';
 import { asWrittenError } from './problems.ts';
 import { QueryField } from './query-field.tsx';
@@ -57,8 +58,11 @@ const draftOf = (promql: string, [from, to]: readonly [number, number]): RuleDra
 });
 
 /** @param filled the query with the values of its variables. */
+const resultIn = (answer: PanelResults | undefined, filled: string) =>
+  answer?.results.find(({ promql }) => promql === filled);
+
 function errorIn(answer: PanelResults | undefined, written: string, filled: string): string {
-  const result = answer?.results.find(({ promql }) => promql === filled);
+  const result = resultIn(answer, filled);
   return answer && result ? asWrittenError(written, withMacros(result, answer.grid), result.problem) : '';
 }
 
@@ -83,6 +87,23 @@ function Examples(props: { view: TimeView }) {
     </section>
   );
 }
+
+const KindAndUnit = (props: { spec: PanelSpec }) => (
+  <>
+    <Segmented
+      label="Show as"
+      choices={KINDS}
+      chosen={props.spec.kind ?? null}
+      onChoose={(kind) => setQuery({ as: kind === 'chart' ? null : kind })}
+    />
+    <Select
+      label="Unit"
+      options={[['', 'Automatic unit'], ...UNITS]}
+      chosen={props.spec.unit ?? ''}
+      onChoose={(unit) => setQuery({ unit })}
+    />
+  </>
+);
 
 export function Explore() {
   const view = createPageView();
@@ -210,6 +231,11 @@ export function Explore() {
                 />
               </div>
               <Problem tone="bad" text={errorOf(row().promql)} />
+              <HistogramOffers
+                promql={row().promql}
+                result={resultIn(last(), variables.fillQuery(row().promql))}
+                onChange={(promql) => change(at, { promql })}
+              />
             </div>
           )}
         </Index>
@@ -229,18 +255,7 @@ export function Explore() {
               onInput={(isOn) => setQuery({ apart: isOn ? '1' : null })}
             />
           </Show>
-          <Segmented
-            label="Show as"
-            choices={KINDS}
-            chosen={spec().kind ?? null}
-            onChoose={(kind) => setQuery({ as: kind === 'chart' ? null : kind })}
-          />
-          <Select
-            label="Unit"
-            options={[['', 'Automatic unit'], ...UNITS]}
-            chosen={spec().unit ?? ''}
-            onChoose={(unit) => setQuery({ unit })}
-          />
+          <KindAndUnit spec={spec()} />
           <Download answer={data.isOutdated() ? undefined : last()} onNotes={setNotes} />
           <Show when={may('operator')}>
             <button

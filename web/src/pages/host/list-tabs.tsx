@@ -70,7 +70,7 @@ export const DisksTab = ({ host }: { host: ShownHost }) => (
           title="Use of thin pools"
           isTotal={false}
           view={host.view}
-          onAlert={(fn) => host.setDraft({ metric: POOL_USE, fn })}
+          onAlert={host.setDraft}
         />
       </div>
     </Show>

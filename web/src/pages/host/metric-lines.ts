@@ -12,6 +12,8 @@ export interface MetricFacts {
   readonly unit: string;
   /** A counter is drawn as its rate. */
   readonly isCounter: boolean;
+  /** A native histogram is drawn as the rate of its count. */
+  readonly isHistogram?: boolean;
 }
 
 /** More lines could not be told apart. */
@@ -62,8 +64,8 @@ export function metricLines(
   return { lines, bands, series: columns.length };
 }
 
-export function metricScale(name: string, { unit, isCounter }: MetricFacts): ValueScale {
-  if (unit === 'By') return isCounter ? byteRateScale : byteScale;
+export function metricScale(name: string, { unit, isCounter, isHistogram }: MetricFacts): ValueScale {
+  if (unit === 'By' && !isHistogram) return isCounter ? byteRateScale : byteScale;
   if (!isCounter && /(utilization|_ratio)$/.test(name)) return shareScale;
   const suffix = isCounter ? '/s' : unit === 's' ? ' s' : '';
   return {

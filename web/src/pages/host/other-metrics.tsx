@@ -85,7 +85,7 @@ export function OtherMetrics(props: {
               name={name}
               isTotal={isTotal(name, props.metrics)}
               view={props.view}
-              onAlert={(fn) => props.onAlert({ metric: name, fn })}
+              onAlert={props.onAlert}
             />
           )}
         </For>

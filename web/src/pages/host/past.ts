@@ -3,7 +3,7 @@
 //   table     the averages of the steps, and for counters their rates
 //   extremes  the lowest and highest values within the steps, so that a short peak stays visible
 import { type Call, type Json, request } from '../../parts/api.ts';
-import { TRAFFIC } from '../../store/agent-series.ts';
+import { isHistogramPart, TRAFFIC } from '../../store/agent-series.ts';
 import { createHostRows, type HostRows, rowsOf, type Table } from '../../store/host-rows.ts';
 import type { MetricFacts } from './metric-lines.ts';
 import type { Series } from '../../stream/rows.ts';
@@ -102,8 +102,8 @@ export async function askMetricNames(hostId: string, end: number | null, within:
 /** The unit and kind of one metric. Null if it has no sample in the range. */
 export async function askFacts(hostId: string, name: string, { start, end }: PastRange): Promise<MetricFacts | null> {
   const { columns } = await askColumns(hostId, { fn: 'last', metrics: name, ...between(start, end) });
-  const last = columns.at(-1);
-  return last === undefined ? null : { unit: last.unit, isCounter: last.kind === 'counter' };
+  const last = columns.find(isHistogramPart) ?? columns.at(-1);
+  return last ? { unit: last.unit, isCounter: last.kind === 'counter', isHistogram: isHistogramPart(last) } : null;
 }
 
 export async function askExtremes(hostId: string, { start, end, step }: PastRange): Promise<Extremes> {

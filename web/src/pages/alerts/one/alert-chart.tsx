@@ -5,6 +5,7 @@ import { AnswerNote } from '../../../answers/answered.tsx';
 import { createAnswer } from '../../../answers/read.ts';
 import { type SparkData, Sparkline } from '../../../charts/sparkline.tsx';
 import { ExploreLink } from '../../../panels/explore-link.tsx';
+import { hasHistograms, seriesFrom } from '../../../panels/histograms.ts';
 import { request } from '../../../parts/api.ts';
 import { percent, secondsOf, shortNumber, whenText } from '../../../parts/format.ts';
 import type { Alert } from '../../../store/alerts.ts';
@@ -24,8 +25,9 @@ async function queryPoints(query: string, { hostId, labels }: Pick<Alert, 'hostI
   const ofHost =
     data.result.find(({ metric }) => Object.entries(metric).every(isOwn)) ??
     data.result.find(({ metric }) => metric['instance'] === hostName(hostId));
-  const { values } = ofHost ?? (data.result.length === 1 ? data.result[0] : undefined) ?? { values: [] };
-  return { times: values.map(([time]) => time), values: values.map(([, value]) => Number(value)), end };
+  const series = seriesFrom(ofHost ?? (data.result.length === 1 ? data.result[0] : undefined) ?? { metric: {} });
+  const times = series.samples.map(([time]) => time);
+  return { times, values: series.samples.map(([, value]) => Number(value)), end, isCount: hasHistograms(series) };
 }
 
 /** The last 15 minutes of the rule's value. If the rule looks ahead, its window and the forecast. */
@@ -55,6 +57,7 @@ export function AlertChart(props: { alert: Alert }) {
         times: timestamps.map((time) => time / 1000),
         values,
         end: (timestamps.at(-1) ?? 0) / 1000,
+        isCount: false,
       };
     },
   });
@@ -86,7 +89,7 @@ export function AlertChart(props: { alert: Alert }) {
           label={`${props.alert.text}: ${data().forecast === undefined ? 'last 15 minutes' : 'trend and forecast'}`}
         />
         <Show when={ahead() === 0}>
-          <p class="muted small">Last 15 minutes</p>
+          <p class="muted small">Last 15 minutes{lastValue(points())?.isCount && ': the count of the histogram'}</p>
         </Show>
         <Show when={data().forecast?.reaches}>
           <p class="muted small">
