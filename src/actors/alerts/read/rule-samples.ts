@@ -1,7 +1,10 @@
 import { NAMED_BY } from '../../../core/alerts/rules/host-rules.ts';
 import type { Rule } from '../../../core/alerts/rules/rule.ts';
+import { parseFunction } from '../../../core/data/compute/functions.ts';
+import { createBucketCheck } from '../../../core/data/compute/mixed-buckets.ts';
 import type { Screen } from '../../../core/data/compute/screen.ts';
 import { hasCode } from '../../../core/base/errors.ts';
+import { PART_LABEL } from '../../../core/data/histograms/parts.ts';
 import { DERIVED_FROM } from '../../../core/data/host-figures/derived.ts';
 import { withoutDoubles } from '../../../core/data/host-figures/requests.ts';
 import type { Millis } from '../../../core/base/ids.ts';
@@ -88,11 +91,21 @@ function judgedSeries({ metric, labels }: Rule, all: readonly Entry[], named: st
 /** True if the rule judges each series by itself. A disk may fill up fast while another one is fuller, so each has its own trend. */
 export const isReadBySeries = (rule: Rule): boolean => !rule.together && (rule.each === 'series' || rule.aheadMs > 0);
 
+/** One threshold cannot fit the count, the sum and the buckets of a native histogram. @throws VedetteError */
+function checkParts({ fn, metric }: Rule, series: readonly Entry[]): void {
+  const parts = series.flatMap(({ group }) => (group?.[PART_LABEL] === undefined ? [] : [group]));
+  if (parts.length === 0) return;
+  const check = createBucketCheck({ fn: parseFunction(fn), metrics: splitSelectors(metric), by: [], labels: {} });
+  for (const labels of parts) check({ metric: labels['metric'] ?? '', labels });
+}
+
 /** Reads the samples that a rule compares with its threshold: by series, by host, or for all hosts together. @throws VedetteError */
 export async function ruleSamples(pool: QueryPool, rule: Rule, range: Range, signal?: AbortSignal): Promise<Samples> {
   if (!isReadBySeries(rule)) return aggregate(pool, rule, range, rule.together ? [] : ['host'], signal);
   try {
-    return await aggregate(pool, rule, range, BY_SERIES, signal);
+    const samples = await aggregate(pool, rule, range, BY_SERIES, signal);
+    checkParts(rule, samples.series);
+    return samples;
   } catch (error) {
     // The result would be too large. One value for each host is better than none.
     if (hasCode(error, 'INVALID_ARGUMENT')) return aggregate(pool, rule, range, ['host'], signal);
@@ -121,7 +134,11 @@ export async function screenedSamples(
   const fn = boundOf(rule);
   const first = await (fn === null
     ? ruleSamples(pool, rule, range)
-    : aggregate(pool, { ...rule, fn }, range, ['host']));
+    : aggregate(pool, { ...rule, fn }, range, ['host']).catch((error: unknown) => {
+        // The buckets of a histogram give no value for their host (core/data/compute/mixed-buckets.ts).
+        if (hasCode(error, 'INVALID_ARGUMENT')) return ruleSamples(pool, rule, range);
+        throw error;
+      }));
   const isToRead = (entry: Entry) => entry.group?.['metric'] === undefined && isSuspect(entry);
   const hosts = first.series.flatMap((entry) => (isToRead(entry) ? (entry.group?.['host'] ?? []) : []));
   const parts: Samples[] = [{ ...first, series: first.series.filter((entry) => !isToRead(entry)) }];

@@ -6,6 +6,7 @@ import { screenFrom } from '../../../core/data/compute/screen.ts';
 import { decodeSeries } from '../../../core/data/compute/series-group.ts';
 import { invalidArgument, renameField } from '../../../core/base/errors.ts';
 import type { Millis, ShardId } from '../../../core/base/ids.ts';
+import { PART_LABEL, SHAPE_PART } from '../../../core/data/histograms/parts.ts';
 import { SEPARATOR } from '../../../core/data/model/labels.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { matchSeries, splitSelectors } from '../../../core/data/model/names.ts';
@@ -84,7 +85,7 @@ function completeness({ missingThroughMs, isWidened, lacksRuns }: ReduceResult, 
   };
 }
 
-/** Steps without a value are left out, and so are groups without any values. */
+/** Steps without a value are left out, and so are groups without any values, and the shapes of native histograms. */
 export function* aggregateResponse(
   { fn, by }: ReduceRequest,
   result: ReduceResult,
@@ -95,12 +96,14 @@ export function* aggregateResponse(
     const steps: number[] = [];
     for (let step = 0; step < group.values.length; step++) if (hasValue(group, step)) steps.push(step);
     if (steps.length === 0) return;
+    const named = groupOf(by, group.key, fn.name);
+    if (named.group?.[PART_LABEL] === SHAPE_PART) return;
     const pick = (numbers: Float64Array) => steps.map((step) => numbers[step] ?? Number.NaN);
     series.push({
-      ...groupOf(by, group.key, fn.name),
       timestampsMs: pick(result.timestamps),
       values: pick(group.values),
       counts: pick(group.samples),
+      ...named,
     });
   });
   return { series, ...completeness(result, gaps) };

@@ -3,6 +3,7 @@ import { cached } from '../../../core/base/cached.ts';
 import { hasCode, invalidArgument, VedetteError } from '../../../core/base/errors.ts';
 import { parseHostId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
+import { partOf, SHAPE_PART } from '../../../core/data/histograms/parts.ts';
 import { matchSeries } from '../../../core/data/model/names.ts';
 import { vedette } from '../../../core/data/proto/proto.ts';
 import { seriesFromProto } from '../../../core/data/model/series-codec.ts';
@@ -177,6 +178,7 @@ function createMerge(valuesMax: number) {
       const rows = (frame.timestampsMs ?? []).map((time) => cached(rowOf, time, () => rowOf.size));
       for (const sent of frame.columns ?? []) {
         const series = seriesFromProto(sent);
+        if (partOf(series) === SHAPE_PART) continue;
         const key = JSON.stringify([series.metric, Object.entries(series.labels)]);
         const { values } = cached(columns, key, () => ({ ...series, values: [] }));
         received += rows.length;

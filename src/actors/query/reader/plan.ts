@@ -9,13 +9,14 @@ import { matchHostNames } from '../../../core/data/model/own-hosts.ts';
 import { CELL } from '../../../core/data/compute/cells.ts';
 import { type FirstStretch, heldStretchAt } from '../../../core/data/compute/growth.ts';
 import { type Job, optionsOf, type Reduced, runsByGroup, SERIES } from '../../../core/data/compute/job.ts';
+import { createBucketCheck } from '../../../core/data/compute/mixed-buckets.ts';
 import type { PartialGroup, PartialResult } from '../../../core/data/compute/partial.ts';
 import { checkCells, type ReduceRequest, stepsOf } from '../../../core/data/compute/request.ts';
 import type { HostTest } from '../../../core/data/compute/screen.ts';
 import type { WindowMemory } from '../../cluster/shard/window/window-budget.ts';
 import { Groups, hostKey, joinedKey, selectLabels, seriesGroupKey } from '../../../core/data/compute/groups.ts';
 import { labelsOfHost } from '../../../core/data/model/labels.ts';
-import { mapped, type Work } from '../../../core/base/work.ts';
+import { each, mapped, type Work } from '../../../core/base/work.ts';
 import { type Pace, runPaced } from '../../../streams/run-work.ts';
 import { findColumns } from './columns.ts';
 import { later } from './find-series.ts';
@@ -78,7 +79,13 @@ export function* plan(
   hostNumbers: number,
 ): Work<Plan> {
   const selection = selectLabels(request);
-  const { job, nameGroups } = yield* planGroups(selection?.request ?? request, shards, memory, hostNumbers);
+  const { job, nameGroups, definitions } = yield* planGroups(
+    selection?.request ?? request,
+    shards,
+    memory,
+    hostNumbers,
+  );
+  yield* each(definitions, 5, createBucketCheck(request));
   if (selection === null) return { job, nameGroups };
   return { job, nameGroups: (reduced) => selected(nameGroups(reduced), selection) };
 }
@@ -96,7 +103,7 @@ function* planGroups(
   shards: readonly ReadableShard[],
   memory: WindowMemory,
   hostNumbers: number,
-): Work<Plan> {
+): Work<Plan & { readonly definitions: readonly SeriesDefinition[] }> {
   const { fn, startMs, endMs, stepMs, top } = request;
   const { hosts, ids, few, groups: hostGroups } = describeHosts(request, shards, hostNumbers);
   const missingThroughMs = evictedThrough(shards, matchHostNames(request.hosts), request);
@@ -112,6 +119,7 @@ function* planGroups(
     return joinedKey(seriesGroups.keys[group % sizes.seriesGroups], host);
   };
   return {
+    definitions,
     job: {
       fn,
       startMs,

@@ -10,6 +10,7 @@ import { addExtreme, addMoment, addTo, CELL, mergeCell, momentsOf, valueOf } fro
 import type { ReduceFunction } from './functions.ts';
 import { Groups, hostKey, joinedKey, type Key, type LabelSelection, selectLabels, seriesGroupKey } from './groups.ts';
 import { type FirstStretch, Growth, type HeldStretch, isGrowth } from './growth.ts';
+import { createBucketCheck } from './mixed-buckets.ts';
 import type { PartialResult } from './partial.ts';
 import type { Run } from './rate.ts';
 import { addSamples } from './reduce.ts';
@@ -21,6 +22,7 @@ const UNCOUNTED_MAX = 500_000;
 /** A long series is added in slices of this many samples. */
 export const SLICE_SAMPLES = 50_000;
 const NO_SKETCH: Sketch = { buckets: new Int32Array(0), counts: new Float64Array(0) };
+const NO_LABELS = {};
 const GROWTH_FIELDS = ['counts', 'lastTimes', 'firsts', 'lasts', 'increases'] as const;
 
 /** The columns of rollups that each function reads, beside `firstTimes`. */
@@ -53,11 +55,12 @@ export interface AddedSeries {
   readonly next?: HeldStretch | undefined;
 }
 
-/** Adding a series throws VedetteError INVALID_ARGUMENT if the result has too many values. */
+/** Adding a series throws VedetteError INVALID_ARGUMENT if the result has too many values, or would mix the buckets of a histogram. */
 export class SeriesCells {
   readonly #selection: LabelSelection | null;
   readonly #request: ReduceRequest;
   readonly #steps: number;
+  readonly #checkBuckets: ReturnType<typeof createBucketCheck>;
   readonly #hostGroups = new Groups();
   readonly #seriesGroups = new Groups();
   readonly #numbers = new Map<SeriesDefinition, number>();
@@ -72,10 +75,12 @@ export class SeriesCells {
     this.#selection = selectLabels(asked);
     this.#request = this.#selection?.request ?? asked;
     this.#steps = stepsOf(asked);
+    this.#checkBuckets = createBucketCheck(asked);
   }
 
   #groupOf({ host, hostLabels, definition }: AddedSeries): Group {
     const { fn, by } = this.#request;
+    this.#checkBuckets(definition, hostLabels ?? NO_LABELS);
     const own = cached(this.#hosts, host, () => {
       const key = hostKey(by, host, hostLabels);
       return { key, groups: (this.#groupsByHost[this.#hostGroups.numberOf(key)] ??= new Map()) };

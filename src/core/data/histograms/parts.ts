@@ -16,6 +16,8 @@ import { type Buckets, CUSTOM_SCHEMA, type NativeHistogram, NO_BUCKETS, RESET_HI
 
 export const PART_LABEL = '__histogram__';
 export const COUNT_PART = 'count';
+/** The only part that is no measurement. */
+export const SHAPE_PART = 'shape';
 
 /** The names of the parts, and the value of each. */
 export interface Parts {
@@ -39,7 +41,7 @@ const SCHEMAS = 128;
 
 export function splitHistogram(histogram: NativeHistogram): Parts {
   const { schema, positive, negative, bounds } = histogram;
-  const names = ['shape', COUNT_PART, 'sum'];
+  const names = [SHAPE_PART, COUNT_PART, 'sum'];
   const values = [0, histogram.count, histogram.sum];
   function add(name: string, value: number): void {
     names.push(name);
@@ -109,7 +111,7 @@ export class PartJoiner {
     this.#parts = names
       .map((name, position) => ({
         position,
-        kind: name === 'shape' ? 'S' : name.charAt(0),
+        kind: name === SHAPE_PART ? 'S' : name.charAt(0),
         number: name.includes(':') ? Number(name.slice(name.lastIndexOf(':') + 1)) : 0,
       }))
       .sort((a, b) => Math.sign(a.number - b.number) || 0);

@@ -2,6 +2,7 @@
 // constant would get a huge score for a tiny change. Exporters seldom send units, so their names and values are used to guess.
 import { SERVICE_METRICS } from '../../../../gen/services/metrics.ts';
 import { cached } from '../../base/cached.ts';
+import { COUNT_PART, partOf } from '../../data/histograms/parts.ts';
 import type { SeriesDefinition } from '../../data/model/frame.ts';
 
 export interface Scale {
@@ -95,10 +96,11 @@ export const wordsOf = (series: Pick<SeriesDefinition, 'metric'>): string =>
     ` ${metric.replaceAll(/(?<=[a-z])(?=[A-Z])/g, ' ')} `.toLowerCase().replaceAll(/[^a-z0-9]+/g, ' '),
   );
 
-/** False for the buckets of a histogram, which would fill the answer, and for clocks, which always change. */
+/** False for the buckets and the shape of a histogram, which would fill the answer, and for clocks, which always change. */
 export function isCompared(series: SeriesDefinition, values: Float64Array): boolean {
   const name = wordsOf(series);
   if (name.endsWith(' bucket ') && Object.hasOwn(series.labels, 'le')) return false;
+  if (![undefined, COUNT_PART, 'sum'].includes(partOf(series))) return false;
   if (SERVICE_CLOCKS.test(series.metric)) return false;
   // An uptime that falls shows a restart.
   return !name.includes(' uptime ') || (series.kind === 'gauge' && !onlyGrows(values));
@@ -126,10 +128,11 @@ export function isTimestamp(
 export function scaleOf(series: SeriesDefinition, values: Float64Array): Scale {
   const name = wordsOf(series);
   // Names with dots come with their kind.
-  const isNamedSo = !series.metric.includes('.') && COUNTER_NAMES.test(name);
+  const isNamedSo = partOf(series) !== undefined || (!series.metric.includes('.') && COUNTER_NAMES.test(name));
   const seemsCounter = SERVICE_COUNTERS.test(series.metric.replaceAll('.', '_')) || (isNamedSo && looksCounted(values));
   const isCounter = series.kind === 'counter' || (seemsCounter && !SERVICE_GAUGES.test(series.metric));
-  const unit = series.unit || guessedUnit(name, values);
+  // The count of a native histogram is stored with the unit of its observations.
+  const unit = partOf(series) === COUNT_PART ? '' : series.unit || guessedUnit(name, values);
   const table = isCounter ? RATES : GAUGES;
   const leastFor = (key: string) =>
     Object.hasOwn(table, key) ? table[key]?.find(([pattern]) => pattern.test(name))?.[1] : undefined;
