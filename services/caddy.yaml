@@ -22,11 +22,13 @@ metrics:
 
 define:
   GATEWAY_ERRORS: caddy_http_request_duration_seconds_count{code=~"50[234]"}
+  NATIVE_ERRORS: caddy_http_request_duration_seconds{code=~"50[234]"}
   # Caddy 2.6 does not count its own errors by their status. The errors of other handlers include each 404.
   PROXY_ERRORS: caddy_http_request_errors_total{handler="reverse_proxy"}
   # A burst of errors shows in at most two scrapes.
   FAILING: >-
-    sum without (code, method) (rate(${GATEWAY_ERRORS}[150s]) and changes(${GATEWAY_ERRORS}[5m]) > 2)
+    sum without (code, method) (rate(${GATEWAY_ERRORS}[150s]) and changes(${GATEWAY_ERRORS}[5m]) > 2
+    or histogram_count(rate(${NATIVE_ERRORS}[150s])) and changes(${NATIVE_ERRORS}[5m]) > 2)
     or rate(${PROXY_ERRORS}[150s]) and changes(${PROXY_ERRORS}[5m]) > 2
 
 rules:
@@ -109,12 +111,16 @@ charts:
   Responses:
     unit: /s
     lines:
-      "{{code}}": max by (code) (sum by (code, handler) (rate(caddy_http_request_duration_seconds_count)))
+      "{{code}}": >-
+        max by (code) (sum by (code, handler) (rate(caddy_http_request_duration_seconds_count)
+        or histogram_count(rate(caddy_http_request_duration_seconds))))
     rules: [down, upstream-down]
   Response time:
     unit: s
     lines:
-      mean: sum(rate(caddy_http_request_duration_seconds_sum)) / sum(rate(caddy_http_request_duration_seconds_count))
+      mean: >-
+        sum(rate(caddy_http_request_duration_seconds_sum)) / sum(rate(caddy_http_request_duration_seconds_count))
+        or histogram_avg(sum(rate(caddy_http_request_duration_seconds)))
   Open requests:
     lines:
       open: max(sum by (handler) (caddy_http_requests_in_flight))

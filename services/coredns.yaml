@@ -43,7 +43,9 @@ charts:
   Response time:
     unit: s
     lines:
-      mean: sum(rate(coredns_dns_request_duration_seconds_sum)) / sum(rate(coredns_dns_request_duration_seconds_count))
+      mean: >-
+        sum(rate(coredns_dns_request_duration_seconds_sum)) / sum(rate(coredns_dns_request_duration_seconds_count))
+        or histogram_avg(sum(rate(coredns_dns_request_duration_seconds)))
   Answers from the cache:
     unit: share
     lines:

@@ -95,7 +95,9 @@ rules:
     quiet: { etcd_server_proposals_committed_total: 9000, etcd_server_proposals_applied_total: 0+3000x3 }
   disk-slow:
     tried: false
-    promql: rate(etcd_disk_wal_fsync_duration_seconds_sum[3m]) / (rate(etcd_disk_wal_fsync_duration_seconds_count[3m]) > 0)
+    promql: >-
+      rate(etcd_disk_wal_fsync_duration_seconds_sum[3m]) / (rate(etcd_disk_wal_fsync_duration_seconds_count[3m]) > 0)
+      or histogram_avg(rate(etcd_disk_wal_fsync_duration_seconds[3m])) >= 0
     unit: s
     # That is the usual interval of heartbeats.
     threshold: 0.1
@@ -129,7 +131,9 @@ charts:
   Time to save:
     unit: s
     lines:
-      mean: rate(etcd_disk_wal_fsync_duration_seconds_sum) / (rate(etcd_disk_wal_fsync_duration_seconds_count) > 0)
+      mean: >-
+        rate(etcd_disk_wal_fsync_duration_seconds_sum) / (rate(etcd_disk_wal_fsync_duration_seconds_count) > 0)
+        or histogram_avg(rate(etcd_disk_wal_fsync_duration_seconds)) >= 0
     onAxis: [disk-slow]
   Leader:
     lines: { has one: etcd_server_has_leader, leads: etcd_server_is_leader }

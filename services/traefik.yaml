@@ -108,6 +108,7 @@ charts:
       "{{service}}": >-
         sum by (service) (rate(traefik_service_request_duration_seconds_sum{protocol="http"}))
         / sum by (service) (rate(traefik_service_request_duration_seconds_count{protocol="http"}))
+        or histogram_avg(sum by (service) (rate(traefik_service_request_duration_seconds{protocol="http"})))
   Connections:
     lines:
       "{{entrypoint}}": sum by (entrypoint) (traefik_open_connections)
