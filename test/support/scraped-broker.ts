@@ -17,6 +17,7 @@ import { parseSelector } from '../../src/core/data/model/names.ts';
 import { prometheus } from '../../src/core/data/proto/proto.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { repeat } from '../../src/streams/time/repeat.ts';
+import { histogramOf, sentAt } from './native-histograms.ts';
 import { switchOff } from './rules-off.ts';
 import { allReady, answerOf, startAgent } from './scenes.ts';
 
@@ -25,18 +26,27 @@ const STALE = 123.456;
 
 export interface Target {
   readonly labels: Readonly<Record<string, string>>;
-  /** By selector. A series whose name ends in `_total` grows by its number each second. */
+  /** By selector. A series whose name ends in `_total`, and one of the histogram `wait_seconds`, grows by its number each second. */
   readonly page: Record<string, number>;
+  /** Native histograms by name, with the observations that each scrape adds. */
+  readonly natives: Record<string, number[]>;
   /** `fails` gives an `up` of 0, `removed` ends all series with stale markers, and `silent` sends nothing. */
   state: 'works' | 'fails' | 'silent' | 'removed';
 }
 
-function bodyOf({ labels }: Target, values: ReadonlyMap<string, number>, timestamp: number): Uint8Array {
-  const timeseries = Array.from(values, ([selector, value]) => {
+/** @param scrapes the number of scrapes so far. */
+function bodyOf(target: Target, values: ReadonlyMap<string, number>, timestamp: number, scrapes: number): Uint8Array {
+  const { labels, natives, state } = target;
+  const timeseries: prometheus.ITimeSeries[] = Array.from(values, ([selector, value]) => {
     const { name: __name__, labels: own } = parseSelector(selector);
     const all = Object.entries({ __name__, ...labels, ...Object.fromEntries(own) });
     return { labels: all.map(([name, text]) => ({ name, value: text })), samples: [{ timestamp, value }] };
   });
+  for (const [__name__, observed] of Object.entries(state === 'works' ? natives : {}))
+    timeseries.push({
+      labels: Object.entries({ __name__, ...labels }).map(([name, value]) => ({ name, value })),
+      histograms: [sentAt(timestamp, histogramOf(Array.from({ length: scrapes }, () => observed).flat()))],
+    });
   const bytes = Buffer.from(prometheus.WriteRequest.encode({ timeseries }).finish());
   const marker = Buffer.from(Float64Array.of(STALE).buffer);
   for (let found = bytes.indexOf(marker); found >= 0; found = bytes.indexOf(marker))
@@ -52,7 +62,8 @@ function createScrape(target: Target, everyMs: number, hasUp: boolean): () => Ma
     const values = new Map<string, number>();
     for (const [name, value] of Object.entries(target.page)) {
       totals.set(name, cached(totals, name, () => 0) + (value * everyMs) / 1000);
-      if (target.state === 'works') values.set(name, /_total\b/.test(name) ? (totals.get(name) ?? 0) : value);
+      if (target.state === 'works')
+        values.set(name, /_total\b|^wait_seconds_/.test(name) ? (totals.get(name) ?? 0) : value);
     }
     if (target.state === 'silent') return values;
     if (hasUp && target.state !== 'removed') values.set('up', Number(target.state === 'works'));
@@ -116,12 +127,13 @@ export async function scrapedBroker(service?: SendMessage, options: Partial<Worl
       page: Target['page'],
       { everyMs = 30_000, hasUp = true, hasMarkers = true } = {},
     ): Target {
-      const target: Target = { labels: { instance, job }, page, state: 'works' };
+      const target: Target = { labels: { instance, job }, page, natives: {}, state: 'works' };
+      let scrapes = 0;
       const scrape = createScrape(target, everyMs, hasUp);
       function send(): void {
         const values = new Map([...scrape()].filter(([, value]) => hasMarkers || value !== STALE));
         if (values.size === 0 || !cluster.isRunning(id)) return;
-        const body = bodyOf(target, values, Math.floor(cluster.clock.now()));
+        const body = bodyOf(target, values, Math.floor(cluster.clock.now()), ++scrapes);
         cluster
           .client(cluster.addresses[0] ?? '')
           .write({ body })

@@ -10,6 +10,7 @@ import { printableLines } from '../common/print/printable.ts';
 import { installedRoles, installedSettings, type Settings } from '../install/installed.ts';
 import { fetchCoverage } from '../manage/services/fetch-coverage.ts';
 import { checkBrokers } from './check-brokers.ts';
+import { checkHistograms } from './check-histograms.ts';
 import { checkCertificates, checkDisk, checkFileLimit, checkService, checkTimeSync } from './check-host.ts';
 import { checkCoverage, checkLogCounts, checkOwnServices } from './check-services.ts';
 import { checkTokens } from './check-tokens.ts';
@@ -89,6 +90,7 @@ async function checkCluster(values: Values): Promise<Finding[]> {
     ...(await asking.then(checkUpkeep).catch((error) => [unchecked('upkeep', 'backups and certificates', error)])),
     await asking.then(checkHeartbeat).catch((error) => unchecked('heartbeat', 'the receivers', error)),
     ...(await asking.then(checkTokens).catch((error) => [unchecked('tokens', 'the tokens', error)])),
+    ...(await asking.then(checkHistograms).catch((error) => [unchecked('histograms', 'rules and panels', error)])),
     ...(await asking.then(fetchCoverage).then(checkCoverage, (error) => [unchecked('watching', 'services', error)])),
   ];
 }

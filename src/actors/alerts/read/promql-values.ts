@@ -14,7 +14,7 @@ import type { Work } from '../../../core/base/work.ts';
 import { checkAnswerValues } from '../../query/promql/encode-result.ts';
 import type { Promql, PromqlAnswer } from '../../query/promql/promql.ts';
 
-export type RuleQueries = Pick<Promql, 'query'>;
+export type RuleQueries = Pick<Promql, 'query' | 'run'>;
 
 export interface PromqlValues {
   /** The values by subject: a host, labels such as `zone=eu`, or `cluster` for a result without labels. */

@@ -21,6 +21,7 @@ import { promqlValues } from './promql-values.ts';
 import { isReadBySeries, lastRange, ownerOf, screenedSamples, screenOf } from './rule-samples.ts';
 import { createSeriesDetails, lastPoint, seriesByHost } from './series-values.ts';
 import { createMetricPresence, type MetricPresence } from './metric-presence.ts';
+import { failIfNativeIsMissed } from './missed-natives.ts';
 import type { Reading } from './reading.ts';
 
 export interface Readings extends Pick<MetricPresence, 'neededRules'> {
@@ -66,6 +67,7 @@ export function createReadings(
   const presence = createMetricPresence(ports);
   const withDetails = createSeriesDetails(ports, list);
   const withHolds = holdEarlierTroubles(ports);
+  const unlessNativeIsMissed = failIfNativeIsMissed(ports);
   const prometheusReading = createPrometheusReading(ports);
 
   const isDeleted = (subject: string): boolean =>
@@ -145,7 +147,7 @@ export function createReadings(
       return list.refresh();
     },
     read(rule, alerted = new Set()) {
-      const reading = plainReading(rule, alerted);
+      const reading = unlessNativeIsMissed(rule, alerted, plainReading(rule, alerted));
       return rule.parts === '' ? reading : reading.then((plain) => withoutAccepted(ports, rule, plain));
     },
   };

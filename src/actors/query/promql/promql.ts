@@ -32,6 +32,7 @@ import type { ReachShard } from '../queries/reach-shard.ts';
 import type { Reader } from '../reader/reader.ts';
 import { maySelectAlerts, selectAlerts } from './alert-series.ts';
 import { derivedHint } from './derived-hint.ts';
+import { hintAtNatives, isForHint } from './missed-natives.ts';
 import { createReadShards } from './read-shards.ts';
 import { createStepCache, type StepCache, type StepCachePorts } from './step-cache.ts';
 
@@ -44,6 +45,8 @@ export interface PromqlRange {
   readonly lookbackMs?: Millis | undefined;
   /** See `Query` in evaluate.ts. */
   readonly allowsDuplicates?: boolean;
+  /** True if an empty answer gets the hints of missed-natives.ts. The queries of viewers do. */
+  readonly hasHints?: boolean;
 }
 
 export interface PromqlAnswer<Value> {
@@ -95,7 +98,9 @@ export function* evaluateText(
 ): Evaluation<QueryValue> {
   const expr = yield* parse(text, { stepMs: range.stepMs, rangeMs: range.endMs - range.startMs });
   parsed?.();
-  return yield* evaluate({ ...range, text, expr, warn: (warning) => warnings.push(warning) });
+  const value = yield* evaluate({ ...range, text, expr, warn: (warning) => warnings.push(warning) });
+  if (range.hasHints === true) yield* hintAtNatives(expr, value, range.endMs, warnings);
+  return value;
 }
 
 /** Continues an evaluation with the series that it has asked for, until it asks again or is done. */
@@ -134,6 +139,17 @@ const isAboutShortLoss = ({ message }: Warning, losses: readonly Loss[] = []): b
   losses.some(({ fromMs, toMs }) => fromMs > 0 && message === missingRows(toMs)) &&
   !losses.some(({ fromMs, toMs }) => fromMs === 0 && message === missingRows(toMs));
 
+/** Alerts and recorded samples cannot carry a warning, so the log has it, once for each query. */
+function createEstimateLog(ports: PromqlPorts): (text: string, warnings: readonly Warning[]) => void {
+  const estimatedRules = new Set<string>();
+  return (text, warnings) => {
+    const [estimate] = estimatesIn(warnings);
+    if (estimate === undefined || estimatedRules.has(text) || estimatedRules.size >= ESTIMATED_RULES_MAX) return;
+    estimatedRules.add(text);
+    ports.warn(`the rule with the query ${JSON.stringify(text)}: ${estimate}`);
+  };
+}
+
 export function createPromql(ports: PromqlPorts): Promql {
   const { clock } = ports;
   const stepCache = createStepCache(ports, createReadShards(ports));
@@ -151,8 +167,8 @@ export function createPromql(ports: PromqlPorts): Promql {
   });
   const parse = createQueryParser();
   const evaluateOwn: Promql['evaluate'] = (text, range, warnings, parsed) =>
-    evaluateText(text, range, warnings, parsed, parse);
-  const estimatedRules = new Set<string>();
+    evaluateText(text, { hasHints: true, ...range }, warnings, parsed, parse);
+  const warnOfEstimate = createEstimateLog(ports);
   const [viewers, rules] = [createQueryQueue(limits.promql), createQueryQueue(limits.promql)];
 
   /** @param before the warnings of the query so far. If each selector waited for the same missing leader, the query would time out. */
@@ -190,6 +206,10 @@ export function createPromql(ports: PromqlPorts): Promql {
     for (;;) {
       const next: IteratorResult<Selection, T> = await runWork(advance(evaluation, series), clock, signal);
       if (next.done === true) return next.value;
+      if (isForHint(next.value)) {
+        series = (await select(next.value, signal, warnings).catch(() => null))?.value ?? [];
+        continue;
+      }
       const [found, hints] = await Promise.all([
         select({ ...next.value, mayReuse }, signal, warnings),
         isRule ? [] : derivedHint(next.value, (derived) => select(derived, signal, warnings)),
@@ -203,14 +223,6 @@ export function createPromql(ports: PromqlPorts): Promql {
     }
   }
 
-  /** Alerts and recorded samples cannot carry a warning, so the log has it, once for each query. */
-  function warnOfEstimate(text: string, warnings: readonly Warning[]): void {
-    const [estimate] = estimatesIn(warnings);
-    if (estimate === undefined || estimatedRules.has(text) || estimatedRules.size >= ESTIMATED_RULES_MAX) return;
-    estimatedRules.add(text);
-    ports.warn(`the rule with the query ${JSON.stringify(text)}: ${estimate}`);
-  }
-
   const run: Promql['run'] = (job, options = {}) =>
     limited(options, (signal) =>
       (options.isRule === true ? rules : viewers)(() => complete(job, options, signal), signal),
@@ -222,8 +234,9 @@ export function createPromql(ports: PromqlPorts): Promql {
     stepCache,
     query: (text, range, options) =>
       run(function* (warnings) {
-        const value = yield* evaluateOwn(text, { ...range, allowsDuplicates: options?.isRule === true }, warnings);
-        if (options?.isRule === true) warnOfEstimate(text, warnings);
+        const isRule = options?.isRule === true;
+        const value = yield* evaluateOwn(text, { ...range, allowsDuplicates: isRule, hasHints: !isRule }, warnings);
+        if (isRule) warnOfEstimate(text, warnings);
         return { value, warnings };
       }, options),
     // These need no queue: each running query of another broker has one selection at a time.

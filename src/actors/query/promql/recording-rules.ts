@@ -30,6 +30,7 @@ import type { DocumentHandlers } from '../../cluster/control/document-routes.ts'
 import { type DocumentPorts, openDocuments } from '../../cluster/control/document-store.ts';
 import { createProblemLog } from '../../../streams/problem-log.ts';
 import type { SampleIntake } from '../../storage/protocols/sample-intake.ts';
+import { createQueryMissCheck } from './missed-natives.ts';
 import type { Promql } from './promql.ts';
 import { type AskRuleErrors, withHealth } from './rule-errors.ts';
 import { createRuleRunner, type RuleRuns } from './rule-runs.ts';
@@ -47,7 +48,7 @@ export interface RecordingRulesPorts extends DocumentPorts {
   /** True on the broker that evaluates the rules. */
   readonly isLeading: () => boolean;
   readonly ruleErrors: AskRuleErrors;
-  readonly promql: Pick<Promql, 'query'>;
+  readonly promql: Pick<Promql, 'query' | 'run'>;
   readonly samples: Pick<SampleIntake, 'storeComputed'>;
 }
 
@@ -63,6 +64,7 @@ export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules
   /** The series that this broker stored last for each rule. */
   const lastResults = new Map<string, readonly ReportedSeries[]>();
   const runner = createRuleRunner({ ...ports, rules, kind: 'recording rule' });
+  const checkMissesNoNative = createQueryMissCheck(promql, clock);
   const report = createProblemLog('ending the series of a deleted recording rule', ports);
 
   const enqueue = createQueryQueue({ atOnce: limits.alerts.prometheus.atOnce, waitingMax: Number.POSITIVE_INFINITY });
@@ -73,6 +75,7 @@ export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules
     runner.run(rule, at, async () => {
       // An earlier release may have stored the rule.
       checkHidesNothing(rule);
+      await checkMissesNoNative(rule, at);
       const { value, warnings } = await promql.query(rule.promql, { startMs: at, endMs: at, stepMs: 0 }, AS_RULE);
       // Do not store an incomplete result: a sample cannot carry a warning.
       const missing = warnings.find(isMissingData);

@@ -173,6 +173,15 @@ export const alerts = {
     /** A changed recording rule counts after this time. */
     needsForMs: 60_000,
   },
+  /** For rules and queries that name `x_bucket`, `x_count` or `x_sum` while only the native histogram `x` has samples. */
+  missedNatives: {
+    /** The native histogram is looked for this often, and at each evaluation of a rule that has an alert. */
+    lookEveryMs: 60_000,
+    /** The answers for this many selectors are kept. Others are looked for at each evaluation. */
+    selectorsMax: 10_000,
+    /** An empty answer gets hints about this many of its selectors. */
+    hintsMax: 4,
+  },
   /** The number of rules whose values are read at the same time. */
   readConcurrency: 10,
   /**

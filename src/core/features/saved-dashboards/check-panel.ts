@@ -3,6 +3,7 @@ import { describeError, invalidArgument, VedetteError } from '../../base/errors.
 import { limits } from '../../base/limits.ts';
 import { parseQuery } from '../../data/promql/parse.ts';
 import { COMPILE_UNITS, tooLarge } from '../../data/promql/regex.ts';
+import type { Expr } from '../../data/promql/syntax.ts';
 import { regexSize } from '../../base/text/regex-size.ts';
 import { HOUR_MS, MINUTE_MS } from '../../base/text/units.ts';
 import type { Work } from '../../base/work.ts';
@@ -25,7 +26,7 @@ const STAND_INS = ['1', 'x', 'x="x"', '', '1m'];
 const VALUE_LENGTH_MAX = 200;
 const { lengthMax } = limits.promql;
 
-export type QueryCheck = (promql: string) => Work<void>;
+export type QueryCheck = (promql: string) => Work<Expr>;
 
 function standIns(variables: readonly Variable[], standIn: string): Values {
   return new Map(
@@ -38,7 +39,7 @@ function standIns(variables: readonly Variable[], standIn: string): Values {
   );
 }
 
-/** Returns a function that throws a VedetteError for a query that cannot be right. */
+/** Returns a function that parses a query with stand-ins for its variables. It throws a VedetteError if the query cannot be right. */
 export function queryCheck(variables: readonly Variable[] = []): QueryCheck {
   const attempts = STAND_INS.map((standIn) => standIns(variables, standIn));
   const byName = new Map(variables.map((variable) => [variable.name, variable]));
@@ -56,7 +57,7 @@ export function queryCheck(variables: readonly Variable[] = []): QueryCheck {
       if (errors.has(filled)) continue;
       checkUnfilled(filled, advice);
       try {
-        return void (yield* parseQuery(filled, { stepMs: MINUTE_MS, rangeMs: HOUR_MS }));
+        return yield* parseQuery(filled, { stepMs: MINUTE_MS, rangeMs: HOUR_MS });
       } catch (error) {
         errors.set(filled, error);
       }
