@@ -1,23 +1,16 @@
-// Provides the programs for `// needs: kubernetes`. They stay out of the PATH, so that other tests keep Debian's Prometheus. Must run on old
-// versions of Node, like setup.mjs.
+// Provides the programs for `// needs: kubernetes`. Must run on old versions of Node, like setup.mjs.
 import { spawnSync } from 'child_process';
 import { existsSync, mkdirSync, rmSync, symlinkSync } from 'fs';
 import { delimiter, join, resolve } from 'path';
 
-const PACKAGES = ['etcd', 'kubernetes-server=1.34', 'kubernetes-client', 'kubernetes-helm', 'prometheus'];
-const PROGRAMS = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kubectl', 'helm', 'prometheus'];
-
-/** Debian builds Prometheus without kubernetes_sd, and marks its version with "+ds". */
-function isDebiansPrometheus(path) {
-  const result = spawnSync(path, ['--version'], { encoding: 'utf8' });
-  return /\+ds|debian/i.test(result.stdout + result.stderr);
-}
+const PACKAGES = ['etcd', 'kubernetes-server=1.34', 'kubernetes-client', 'kubernetes-helm'];
+const PROGRAMS = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kubectl', 'helm'];
 
 function findOnPath(name) {
   return (process.env.PATH || '')
     .split(delimiter)
     .map((directory) => resolve(directory, name))
-    .find((path) => existsSync(path) && !(name === 'prometheus' && isDebiansPrometheus(path)));
+    .find((path) => existsSync(path));
 }
 
 /** Returns a folder whose `bin` has all programs. Ends the process if some are missing. */
@@ -36,8 +29,6 @@ export function provideKubernetes(root) {
   const missing = PROGRAMS.filter((name) => findOnPath(name) === undefined);
   if (missing.length > 0) {
     process.stderr.write('✘ The tests need programs that are not on PATH: ' + missing.join(', ') + '.\n');
-    if (missing.includes('prometheus'))
-      process.stderr.write("  Debian's Prometheus will not do: it has no kubernetes_sd.\n");
     process.stderr.write('  This installs them: micromamba ' + words.join(' ') + '\n');
     process.exit(1);
   }

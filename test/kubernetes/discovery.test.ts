@@ -1,16 +1,11 @@
 // level: slow
-// needs: kubernetes
+// needs: kubernetes prometheus
 // watchdog: 400s
 // Prometheus and an agent read the same `kubernetes_sd_configs`, and must find the same targets with the same labels in a real API server. The
 // jobs drop all targets, so neither connects to the addresses of the objects.
 import { strict as assert } from 'node:assert';
 import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
-import { get } from 'node:https';
-import type { AddressInfo } from 'node:net';
-import { createInterface } from 'node:readline';
+import { writeFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { test } from 'uvu';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
@@ -19,36 +14,16 @@ import { fetchPage } from '../../src/actors/transports/fetch-page.ts';
 import { nodeConfigFiles, resolveDns } from '../../src/actors/transports/scrape-world.ts';
 import type { TargetLabels } from '../../src/core/host/scrape-targets/target-state.ts';
 import { createRealClock } from '../../src/streams/time/real-clock.ts';
-import { kubernetesProgram, startKubernetes } from '../support/kubernetes.ts';
+import { startKubernetes } from '../support/kubernetes.ts';
+import { peerProgram, QUICK_DISCOVERY } from '../support/peer-programs.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
 
 const directory = tempDirectory('discovery');
 const cluster = await startKubernetes();
 
-/** The labels that conda-forge's Prometheus 2.34 does not have yet. The first test shows some of their values. */
-const NEWER = new RegExp(
-  `^__meta_kubernetes_(?:${[
-    ...['pod_container_(?:id|image)', 'node_(?:provider_id|condition_.*)', 'service_(?:port_number|loadbalancer_ip)'],
-    ...['endpoints_annotation.*', 'endpointslice_(?:label|annotation).*'],
-    'endpointslice_endpoint_(?:zone|node_name|conditions_(?:serving|terminating))',
-  ].join('|')})$`,
-);
-
-/** Prometheus 2.34 asks for slices in a version that Kubernetes no longer has. The fields that it reads are the same in both. */
-const translator = createServer(({ url = '' }, response) => {
-  const settings = { ca: readFileSync(cluster.caFile), headers: { authorization: `Bearer ${cluster.token}` } };
-  get(cluster.url + url.replace('/v1beta1/', '/v1/'), settings, (answer) => {
-    response.writeHead(answer.statusCode ?? 500, { 'content-type': 'application/json' }).flushHeaders();
-    createInterface({ input: answer.on('error', () => response.destroy()) })
-      .on('error', () => {})
-      .on('line', (line) =>
-        response.write(`${line.replaceAll('"discovery.k8s.io/v1"', '"discovery.k8s.io/v1beta1"')}\n`),
-      )
-      .on('close', () => response.end());
-  }).on('error', () => response.destroy());
-});
-await once(translator.listen(0, '127.0.0.1'), 'listening');
+/** Prometheus 3.5 has no conditions of nodes yet. The agent leaves out kubectl's copy of an object. */
+const NOT_COMPARED = /^__meta_kubernetes_node_condition_|_annotation_kubectl_kubernetes_io_last_applied_configuration$/;
 
 const metadata = (name: string, namespace?: string, more = {}) => ({
   ...{ name, namespace, labels: { 'app.kubernetes.io/name': name.replace(/-\d+$/, ''), empty: '' } },
@@ -174,7 +149,7 @@ function writeConfig(name: string, sources: Readonly<Record<string, object>>): s
 const startAgent = (path: string) =>
   watchConfig(
     {
-      ...{ path, version: 2, environment: {}, clock: createRealClock(), say() {}, warn() {} },
+      ...{ path, version: 3, environment: {}, clock: createRealClock(), say() {}, warn() {} },
       ...{ files: nodeConfigFiles, fetchPage, resolveDns },
     },
     () => {},
@@ -182,15 +157,11 @@ const startAgent = (path: string) =>
 
 const agent = startAgent(writeConfig('agent', SOURCES));
 const address = `127.0.0.1:${(await freePortBase(1)) + 1}`;
-const translated = {
-  role: 'endpointslice',
-  api_server: `http://127.0.0.1:${(translator.address() as AddressInfo).port}`,
-};
 const prometheus = spawn(
-  kubernetesProgram('prometheus'),
+  peerProgram('prometheus'),
   [
-    `--config.file=${writeConfig('prometheus', { ...SOURCES, endpointslice: translated })}`,
-    ...[`--web.listen-address=${address}`, `--storage.tsdb.path=${directory}/data`],
+    `--config.file=${writeConfig('prometheus', SOURCES)}`,
+    ...[`--web.listen-address=${address}`, `--storage.tsdb.path=${directory}/data`, QUICK_DISCOVERY],
   ],
   { stdio: 'ignore' },
 );
@@ -199,12 +170,8 @@ process.on('exit', () => prometheus.kill('SIGKILL'));
 type Dropped = readonly { readonly discoveredLabels: TargetLabels }[];
 
 function comparable(targets: Dropped): string[] {
-  const isLeftOut = (name: string, labels: TargetLabels) =>
-    NEWER.test(name) ||
-    name.endsWith('_annotation_kubectl_kubernetes_io_last_applied_configuration') ||
-    (name.endsWith('_container_init') && labels['job']?.startsWith('endpoints') === true);
   const shown = (labels: TargetLabels) =>
-    Object.entries(labels).filter(([name, value]) => value !== '' && !isLeftOut(name, labels));
+    Object.entries(labels).filter(([name, value]) => value !== '' && !NOT_COMPARED.test(name));
   return targets.map(({ discoveredLabels }) => JSON.stringify(shown(discoveredLabels).map(String).sort())).sort();
 }
 
@@ -233,13 +200,7 @@ const valuesOf = (name: string) =>
 test('all roles have the targets and the labels of Prometheus', async () => {
   await expectAgreement('web-1');
   assert.deepEqual([...new Set(agent.dropped().map(({ job }) => job))], Object.keys(SOURCES));
-  const newer = {
-    ...{ pod_container_id: 'containerd://1', pod_container_image: 'logs:2,setup:3,web:1' },
-    ...{ node_provider_id: 'test://n1,test://n2', node_condition_ready: 'true' },
-    ...{ service_port_number: '443,80,81', service_loadbalancer_ip: '192.0.2.9' },
-    ...{ endpointslice_endpoint_zone: 'a', endpointslice_endpoint_conditions_serving: 'true' },
-  };
-  assert.deepEqual(Object.fromEntries(Object.keys(newer).map((name) => [name, valuesOf(name)])), newer);
+  assert.equal(valuesOf('node_condition_ready'), 'true');
 });
 
 test('both follow changes', async () => {
@@ -296,7 +257,6 @@ test('a wrong selector and a missing right are named, and a new token is used', 
 test.after(async () => {
   agent.stop();
   prometheus.kill('SIGKILL');
-  translator.close().closeAllConnections();
   await cluster.stop();
 });
 

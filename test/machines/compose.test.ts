@@ -8,10 +8,12 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { quoted } from '../../bench/machines/commands.ts';
 import { IMAGE, startDocker } from '../../bench/machines/docker.ts';
+import { peerProgram } from '../support/peer-programs.ts';
 import { until } from '../support/until.ts';
 
 const test = suite('compose');
 const WAIT_MS = 60_000;
+const PROMETHEUS = peerProgram('prometheus');
 const machine = await startDocker();
 const stack = join(machine.directory, 'stack');
 const PATH = [dirname(process.env['VEDETTE_COMPOSE'] ?? ''), dirname(process.execPath), resolve('bin')].join(':');
@@ -49,9 +51,9 @@ write({
   'base.yaml': `
 services:
   base:
-    image: prom/prometheus:\${TAG:-v2.42.0}
+    image: prom/prometheus:\${TAG:-v3.5.3}
     user: '0'
-    volumes: ['/usr:/usr:ro', '${resolve('.')}:/opt/vedette:ro', '${process.execPath}:/bin/node:ro']`,
+    volumes: ['/usr:/usr:ro', '${resolve('.')}:/opt/vedette:ro', '${process.execPath}:/bin/node:ro', '${PROMETHEUS}:/bin/prometheus:ro']`,
   'compose.yaml': `
 x-idle: &idle { entrypoint: [sleep, '1000'], stop_signal: SIGKILL }
 services:
@@ -73,7 +75,7 @@ services:
     command:
       - node
       - -e
-      - http.createServer((q, a) => q.on('data', (b) => console.log(q.url, String(b))).on('end', () => a.end('orders 3\\n'))).listen(80)
+      - http.createServer((q, a) => q.on('data', (b) => console.log(q.url, String(b))).on('end', () => a.setHeader('content-type', 'text/plain').end('orders 3\\n'))).listen(80)
   alertmanager:
     <<: *idle
     image: prom/alertmanager
@@ -104,7 +106,7 @@ await run(`set -e; cd /run/image; mkdir -p var/lib; install -d -m 1777 var/lib/v
 ln -s usr/lib lib; ln -s usr/lib64 lib64; ln -s /opt/vedette/bin/vedette bin/vedette
 tar -c . | docker import --change 'ENV PATH=/bin:/usr/bin' - vedette
 for name in prom/alertmanager grafana/grafana ${IMAGE}-host; do docker tag vedette $name; done
-tar -c . | docker import --change 'ENV PATH=/bin:/usr/bin' --change 'VOLUME /prometheus' - prom/prometheus:v2.42.0`);
+tar -c . | docker import --change 'ENV PATH=/bin:/usr/bin' --change 'VOLUME /prometheus' - prom/prometheus:v3.5.3`);
 
 let token = '';
 const log = (service = 'metrics') => run(`docker-compose logs ${service}`);

@@ -11,7 +11,7 @@ import * as assert from 'uvu/assert';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { compressSnappy } from '../../src/actors/base/stores/snappy.ts';
 import { prometheus } from '../../src/core/data/proto/proto.ts';
-import { peerProgram } from '../support/peer-programs.ts';
+import { peerProgram, QUICK_DISCOVERY } from '../support/peer-programs.ts';
 import { DISKS, TEMPLATE_CASES, TEMPLATE_LABELS, TEMPLATE_VALUE } from '../support/template-cases.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
@@ -121,7 +121,7 @@ test.before(async () => {
     peerProgram('prometheus'),
     `--config.file=${fileWith('prometheus.yml', { rule_files: [rules], alerting })}`,
     ...[`--storage.tsdb.path=${join(directory, 'tsdb')}`, `--web.listen-address=${reference}`],
-    ...['--web.enable-remote-write-receiver', '--rules.alert.resend-delay=1s'],
+    ...['--web.enable-remote-write-receiver', '--rules.alert.resend-delay=1s', QUICK_DISCOVERY],
   );
   const place = ['--grpc', grpc, '--http', broker, '--data', join(directory, 'b1')];
   children.push(startVedette('broker', '--id', 'b1', ...place, '--peers', `b1=${grpc}`, '--shards', '1').child);

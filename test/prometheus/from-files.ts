@@ -28,8 +28,7 @@ export interface Comparison {
 type Request = readonly [path: string, parameters: Readonly<Record<string, string>>];
 
 function questionsAbout(startMs: number, hours: number) {
-  // Queries are 3 s after a minute, so that no step of a subquery is on an edge.
-  const at = (share: number) => String(Math.floor((startMs + share * hours * HOUR) / 60_000) * 60 + 3);
+  const at = (share: number) => String(Math.floor((startMs + share * hours * HOUR) / 60_000) * 60);
   const instant = (query: string, share = 1): Request => ['query', { query, time: at(share) }];
   const range = (query: string, step: number, from = 0): Request => [
     'query_range',

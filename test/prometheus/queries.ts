@@ -29,7 +29,7 @@ const MATH = [
 ];
 const MATH_MORE = ['tanh', 'asinh', 'deg', 'rad', 'round'];
 const DATES = ['minute', 'hour', 'day_of_week', 'day_of_month', 'day_of_year', 'days_in_month', 'month', 'year'];
-const ARITHMETIC = ['+', '-', '*', '/', '%', '^'];
+const ARITHMETIC = ['+', '-', '*', '/', '%', '^', 'atan2'];
 const COMPARISONS = ['==', '!=', '<', '<=', '>', '>='];
 
 export const QUERIES: readonly string[] = [
@@ -80,8 +80,6 @@ export const QUERIES: readonly string[] = [
   'temperature unless on (instance) (queue > 20)',
   'queue > 20 or temperature',
   '-temperature',
-  // Version 2 does not remove the name after atan2.
-  'max by (room) (temperature atan2 2)',
   ...['10m', '1h'].map((range) => `sum by (code) (increase(requests_total[${range}]))`),
   ...['max', 'min', 'avg'].map((op) => `${op} without (instance, job) (rate(requests_total[2m]))`),
   'count by (instance) (rate(requests_total[5m]) > 0.5)',

@@ -6,15 +6,15 @@ import * as assert from 'uvu/assert';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { compressSnappy } from '../../src/actors/base/stores/snappy.ts';
 import { prometheus } from '../../src/core/data/proto/proto.ts';
-import { peerProgram } from '../support/peer-programs.ts';
+import { peerProgram, QUICK_DISCOVERY } from '../support/peer-programs.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
 
 const EVERY_MS = 15_000;
 const ROUNDS = 160;
 const HOSTS = [1, 2, 3];
-/** The time of the newest sample. */
-export const LAST_MS = Math.floor((Date.now() - 60_000) / EVERY_MS) * EVERY_MS + 7_000;
+/** The time of the newest sample. Steps of subqueries fall on samples, too. */
+export const LAST_MS = Math.floor((Date.now() - 60_000) / EVERY_MS) * EVERY_MS;
 
 interface Series {
   readonly labels: Readonly<Record<string, string>>;
@@ -87,6 +87,7 @@ export async function startPrometheus(
       `--storage.tsdb.path=${join(directory, 'data')}`,
       `--web.listen-address=127.0.0.1:${port}`,
       '--web.enable-remote-write-receiver',
+      QUICK_DISCOVERY,
     ],
     { stdio: 'ignore' },
   );

@@ -1,8 +1,5 @@
 // level: slow
 // Sends the same samples to Prometheus and to a cluster, and compares what they answer to the same queries.
-//
-// Debian's Prometheus is version 2, whose ranges include their left edge. So no sample, step of a subquery, or step of a query is ever exactly
-// one range away from another: samples are at 7 s, 22 s, 37 s …, and queries at 3 s, 18 s, 33 s …
 // needs: prometheus
 // watchdog: 300s
 import { execFileSync } from 'node:child_process';
@@ -28,6 +25,10 @@ let reference: Awaited<ReturnType<typeof startPrometheus>>;
 
 test.before(async () => {
   [cluster, reference] = await Promise.all([startCluster(), startPrometheus()]);
+  // The alert begins to fire while the queries are compared.
+  const rules = join(tempDirectory('rules'), 'rules.yml');
+  writeFileSync(rules, RULES);
+  execFileSync(process.execPath, [program, 'alerts', 'apply', rules, '--brokers', cluster.brokers.join()]);
   await store(`${reference.url}/api/v1/write`);
   await store(`http://${cluster.http[0]}/prometheus/api/v1/write`);
   // A follower may answer, and it applies the samples a moment after their acknowledgement.
@@ -45,12 +46,13 @@ test.after(async () => {
 });
 
 test(`${QUERIES.length} queries, each for one moment and for a range`, async () => {
-  const now = LAST_MS + 11_000;
-  const range = { start: String((now - 20 * 60_000) / 1000), end: String(now / 1000), step: '45' };
+  const last = LAST_MS / 1000;
+  // At every third step, samples lie on the edges of ranges.
+  const range = { start: String(last - 20 * 60), end: String(last), step: '50' };
   const problems: string[] = [];
   for (const query of QUERIES)
     for (const [path, times] of [
-      ['query', { time: String(now / 1000) }],
+      ['query', { time: String(last + 11) }],
       ['query_range', range],
     ] as const) {
       if (path === 'query_range' && query.startsWith('"')) continue;
@@ -104,9 +106,6 @@ async function send(url: string, { method, path, query, form }: GrafanaRequest) 
 }
 
 test('Grafana gets the responses that it gets from Prometheus', async () => {
-  const rules = join(tempDirectory('rules'), 'rules.yml');
-  writeFileSync(rules, RULES);
-  execFileSync(process.execPath, [program, 'alerts', 'apply', rules, '--brokers', cluster.brokers.join()]);
   const vedette = `${cluster.url}/prometheus`;
   for (const url of [reference.url, vedette])
     await until(`the alert fires at ${url}`, async () => {

@@ -30,6 +30,7 @@ const pages: Record<string, string> = {
   '/stamped': `stamped 1 ${STAMP}\nplain 2\n`,
   '/broken': 'good 1\nbad{ 2\n',
   '/empty': '',
+  '/new': '# TYPE took histogram\ntook_bucket{le="1"} 2\ntook_bucket{le="+Inf"} 3\n{"shop.orders","pay.by"="card"} 4\n',
   '/random': 'm_one{a="Straße",b="x-1"} 1\nm_one{a="İΣ",c="2;3"} 2\nm_two{b="$1",d="x"} 3\nother 4\n',
 };
 
@@ -42,6 +43,8 @@ const server = createServer(({ url = '', headers }, response) => {
   if (pathname.endsWith('/networks'))
     return json([{ Id: 'n1', Name: 'web', Scope: 'local', Internal: true, Labels: { 'a.b': 'c' } }]);
   if (pathname === '/moved') return response.writeHead(302, { location: '/metrics' }).end();
+  if (pathname === '/untyped') return response.end('untyped 1\n');
+  response.setHeader('content-type', 'text/plain; version=0.0.4');
   const seen = [pathname, search, headers.authorization, headers['x-prometheus-scrape-timeout-seconds']].join(' ');
   return response.end(pathname.startsWith('/echo') ? `request{seen=${JSON.stringify(seen)}} 1\n` : pages[pathname]);
 });
@@ -83,6 +86,9 @@ const JOBS: Record<string, object> = {
   unstamped: { ...here(), metrics_path: '/stamped', honor_timestamps: false },
   broken: { ...here(), metrics_path: '/broken' },
   empty: { ...here(), metrics_path: '/empty' },
+  new: { ...here(), metrics_path: '/new' },
+  // Without this setting, only Prometheus refuses a page that has no Content-Type.
+  fallback: { ...here(), metrics_path: '/untyped', fallback_scrape_protocol: 'PrometheusText0.0.4' },
   moved: { ...here(), metrics_path: '/moved' },
   unmoved: { ...here(), metrics_path: '/moved', follow_redirects: false },
   samples: { ...here(), sample_limit: 1, metrics_path: '/random' },
@@ -125,8 +131,15 @@ const random = createRandom(process.env['PROPERTY_SEED'] ?? 'relabelling');
 const pick = <T>(...items: readonly T[]): T => items[random.integer(0, items.length - 1)] as T;
 const VALUES = ['Straße', 'İΣΑΣ', 'x-1', '2;3', '$1', 'x', 'a b', '😀'];
 
+/** If several labels of a target get one name, Prometheus keeps any of them. Those of a sample have an order. */
+function randomLabelmap(isForTargets: boolean): object {
+  const regex = pick('__meta_(.+)', '([ab])', '(c|d)');
+  const replacement = pick('$1', 'k_$1', 'a');
+  return { action: 'labelmap', regex: isForTargets && replacement === 'a' ? 'b' : regex, replacement };
+}
+
 /** No rule changes the address, so nothing but the server of this test is asked. */
-function randomRule(): object {
+function randomRule(isForTargets: boolean): object {
   const name = () => pick('a', 'b', 'c', 'd', '__tmp');
   const source_labels = Array.from({ length: random.integer(0, 3) }, () =>
     pick(name(), name(), 'job', '__name__', '__meta_x'),
@@ -158,7 +171,7 @@ function randomRule(): object {
     { ...joined, target_label: name(), action: 'hashmod', modulus: pick(2, 7, 1_000_003) },
     { ...joined, target_label: name(), action: 'lowercase' },
     { ...joined, target_label: name(), action: 'uppercase' },
-    { action: 'labelmap', regex: pick('__meta_(.+)', '([ab])', '(c|d)'), replacement: pick('$1', 'k_$1', 'a') },
+    randomLabelmap(isForTargets),
     { action: 'labeldrop', regex: pick('a', '[b-d]', 'job', '__tmp') },
     { action: 'labelkeep', regex: `__.*|instance|group|${pick('a', 'job|b', '.')}` },
   );
@@ -172,13 +185,13 @@ for (let n = 0; n < RANDOM_JOBS; n++) {
     d: pick('x', ''),
     __meta_x: pick(...VALUES),
   });
-  const rules = () => Array.from({ length: random.integer(0, 4) }, randomRule);
+  const rules = (isForTargets: boolean) => Array.from({ length: random.integer(0, 4) }, () => randomRule(isForTargets));
   JOBS[`random-${n}`] = {
     ...{
       metrics_path: '/random',
       honor_labels: pick(false, true),
-      relabel_configs: rules(),
-      metric_relabel_configs: rules(),
+      relabel_configs: rules(true),
+      metric_relabel_configs: rules(false),
     },
     static_configs: [1, 2].map((group) => ({ targets: [ADDRESS], labels: labels(group) })),
   };
@@ -214,6 +227,7 @@ write('prometheus.yml', {
   scrape_configs: [UNCHANGED, ...Object.entries(JOBS).map(marked)],
 });
 
+process.env['VEDETTE_PROMETHEUS_VERSION'] = '3';
 const prometheus = await startPrometheus(undefined, FILE);
 const cluster = await startCluster(['--brokers', '1', '--replicas', '1', '--shards', '1', '--scrape-config', FILE]);
 test.after(async () => {
@@ -266,19 +280,15 @@ const countOf = (lines: string[], part: string) => lines.filter((line) => line.i
 test('both have the same targets, with the same labels before and after relabelling', async () => {
   let targets: readonly ScrapedTarget[] = [];
   const ports = { clock: createRealClock(), say() {}, warn() {}, files: nodeConfigFiles, fetchPage, resolveDns };
-  const config = watchConfig({ ...ports, path: FILE, version: 2, environment: {} }, (found) => (targets = found));
+  const config = watchConfig({ ...ports, path: FILE, version: 3, environment: {} }, (found) => (targets = found));
   type Target = { scrapePool: string; scrapeUrl: string; labels: Labels; discoveredLabels: Labels };
   const lines = await agreed(
     async () => {
       const theirs = await dataOf<Record<'activeTargets' | 'droppedTargets', Target[]>>(
         `${prometheus.url}/api/v1/targets`,
       );
-      // When it relabels, Prometheus 2.42 overwrites some of the discovered labels that it shows.
-      const line = (
-        job: string,
-        url: string,
-        { labels, discoveredLabels }: Pick<Target, 'labels' | 'discoveredLabels'>,
-      ) => `${job} ${url} ${textOf(labels)} ${job === UNCHANGED.job_name ? textOf(discoveredLabels) : ''}`;
+      const line = (job: string, url: string, target: Pick<Target, 'labels' | 'discoveredLabels'>) =>
+        `${job} ${url} ${textOf(target.labels)} ${textOf(target.discoveredLabels)}`;
       const dropped = () => 'dropped ';
       return [
         [...targets.map((one) => line(one.job, one.url, one)), ...config.dropped().map(dropped)],

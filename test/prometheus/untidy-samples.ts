@@ -1,5 +1,4 @@
 // Draws samples as real senders have them: resets, gaps, stale markers, churn, NaN, odd labels, and samples that come late or twice.
-// No sample is on a whole second, because the ranges of Prometheus 2 include their left edge.
 import { compressSnappy } from '../../src/actors/base/stores/snappy.ts';
 import { cached } from '../../src/core/base/cached.ts';
 import { prometheus } from '../../src/core/data/proto/proto.ts';
@@ -32,7 +31,8 @@ export function drawRequests(seed: number, startMs: number, endMs: number, hosts
     const labels = Object.entries(named).map(([name, value]) => ({ name, value }));
     labels.sort((a, b) => (a.name < b.name ? -1 : 1));
     const add = (second: number, value: number) => {
-      const timestamp = second + random.integer(1, 999);
+      // Samples on a whole second can lie on the edge of a range.
+      const timestamp = second + Math.max(0, random.integer(-999, 999));
       const arrivesMs = timestamp + (chance(0.002) ? random.integer(0, 90 * MINUTE) : 0);
       const isReplaced = chance(0.001);
       if (isReplaced) replaced.push({ labels, timestamp, value: value >= 0 ? value + 1 : 1_000, arrivesMs });
@@ -54,11 +54,10 @@ export function drawRequests(seed: number, startMs: number, endMs: number, hosts
     if (toMs < endMs - 20 * MINUTE && chance(0.5)) add(time + everyMs, MARKER);
   }
 
-  // Counters stay far from zero, where Prometheus 2 extrapolates differently.
   const counter =
-    (count = 1_000) =>
+    (count = 0) =>
     () =>
-      (count = count > 1_200 && chance(0.01) ? 1_000 : count + random.integer(5, 30));
+      (count = count > 200 && chance(0.01) ? 0 : count + random.integer(5, 30));
   for (let host = 0; host < hosts; host++) {
     const named = (name: string, labels = {}) => ({
       __name__: name,

@@ -53,7 +53,7 @@ export interface KubernetesOptions {
   readonly apiServerFlags?: readonly string[];
 }
 
-/** The path of a program that scripts/kubernetes-programs.mjs provides, such as `prometheus`. */
+/** The path of a program that scripts/kubernetes-programs.mjs provides, such as `helm`. */
 export function kubernetesProgram(name: string): string {
   return resolve(process.env['VEDETTE_KUBERNETES'] ?? '.cache/kubernetes', 'bin', name);
 }

@@ -11,3 +11,6 @@ export function peerProgram(name: Peer): string {
   if (!existsSync(unpackedProgram(name))) throw new Error(`${name} is ${MISSING}`);
   return unpackedProgram(name);
 }
+
+/** Without this flag, Prometheus waits five seconds before it scrapes a new target. */
+export const QUICK_DISCOVERY = '--scrape.discovery-reload-interval=200ms';

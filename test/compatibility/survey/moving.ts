@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { peerProgram } from '../../support/peer-programs.ts';
+import { peerProgram, QUICK_DISCOVERY } from '../../support/peer-programs.ts';
 import { until } from '../../support/until.ts';
 import { json } from '../program.ts';
 import type { Commands } from './survey.ts';
@@ -17,7 +17,7 @@ export async function withPrometheus(
   const jobs = [{ job_name: 'other', scrape_interval: '1s', static_configs: [{ targets: [exporter] }] }];
   writeFileSync(config, JSON.stringify({ scrape_configs: jobs }));
   const flags = [`--config.file=${config}`, `--storage.tsdb.path=${work}/tsdb`, `--web.listen-address=${address}`];
-  const server = spawn(peerProgram('prometheus'), flags, { stdio: 'ignore' });
+  const server = spawn(peerProgram('prometheus'), [...flags, QUICK_DISCOVERY], { stdio: 'ignore' });
   const url = `http://${address}`;
   const hasScraped = async () =>
     (await json<{ data: { result: [] } }>(`${url}/api/v1/query?query=up`)).data.result.length > 0;

@@ -50,7 +50,8 @@ async function startReceiver(port: number, names: Names) {
   const receiver = createServer((request, response) => {
     void text(request).then((body) => {
       if (request.url === '/alerts') names.add('webhook', fieldsOf(JSON.parse(body)));
-      response.end(request.url === '/metrics' ? 'orders_total 1\n' : '{}');
+      if (request.url === '/metrics') response.setHeader('content-type', 'text/plain').end('orders_total 1\n');
+      else response.end('{}');
     });
   }).listen(port, '127.0.0.1');
   await once(receiver, 'listening');

@@ -11,7 +11,7 @@ import type { AddressInfo } from 'node:net';
 import { test } from 'uvu';
 import { freePortBase } from '../../../scenarios/engine/live/ports.ts';
 import type { Json } from '../../../src/actors/base/api/table/json.ts';
-import { peerProgram } from '../../support/peer-programs.ts';
+import { peerProgram, QUICK_DISCOVERY } from '../../support/peer-programs.ts';
 import { tempDirectory } from '../../support/temp.ts';
 import { until } from '../../support/until.ts';
 import { startVedette } from '../../support/vedette-process.ts';
@@ -68,12 +68,13 @@ test('the list of targets is that of Prometheus, and one agent takes over when t
   );
   const [a, b] = ['a', 'b'].map((name) => {
     const flags = ['--scrape-config', file, '--scrape-group', 'main', '--data', tempDirectory(name)];
-    return startVedette('agent', '--brokers', grpc, '--host-id', name, ...flags);
+    return startVedette('agent', '--brokers', grpc, '--host-id', name, '--prometheus-version', '3', ...flags);
   });
   const flags = [
     `--config.file=${file}`,
     `--web.listen-address=${web}`,
     `--storage.tsdb.path=${tempDirectory('tsdb')}`,
+    QUICK_DISCOVERY,
   ];
   const prometheus = spawn(peerProgram('prometheus'), flags, { stdio: 'ignore' });
   const ours = (parameters = '') => dataOf<Targets>(`http://${http}/prometheus/api/v1/targets?${parameters}`);
