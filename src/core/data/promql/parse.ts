@@ -59,7 +59,7 @@ function* treeOf(parse: ReturnType<typeof parser.startParse>): Work<Tree> {
   for (;;) {
     const tree = parse.advance();
     if (tree !== null) return tree;
-    yield 100;
+    yield 300;
   }
 }
 
