@@ -8,6 +8,7 @@ import type { AgentAddress } from '../core/data/model/frame.ts';
 import type { HistoryGaps } from '../core/data/history/gaps.ts';
 import type { Outcome } from '../core/data/cluster/outcome.ts';
 import type { ServiceList } from '../core/data/model/host-service.ts';
+import type { Refused } from '../core/data/protocols/refusals.ts';
 import type { PlacedConfiguration } from '../machines/raft/membership.ts';
 import type { RaftMessage } from '../machines/raft/messages.ts';
 
@@ -117,6 +118,8 @@ export interface LoadReport {
   readonly storageProblem: string;
   /** Missing if it has all its history. */
   readonly historyGaps?: HistoryGaps;
+  /** The samples that it has refused lately. Missing if there are none. */
+  readonly refusals?: readonly Refused[];
 }
 
 /** Agents that report under one host's id at the same time. */
@@ -219,7 +222,8 @@ export type RpcRequest =
   | { readonly what: 'snapshot'; readonly group: GroupId }
   | { readonly what: 'forget'; readonly group: GroupId; readonly host: HostId };
 
-export type RpcOutcome = Outcome<ControlResult>;
+/** The further fields belong to rows, as in `RefusedSamples` (actors/cluster/shard/row-proposal.ts). */
+export type RpcOutcome = Outcome<ControlResult & { readonly histograms?: number; readonly isLate?: boolean }>;
 
 export interface RequestMessage {
   readonly kind: 'request';

@@ -49,7 +49,7 @@ const dashboard = createDashboard({
 const samples = createSampleIntake({
   sink: {
     acceptedTimes: () => ({ now: 0, pastMaxMs: 0, futureMaxMs: 2 ** 50 }),
-    store: async () => ({ samples: 0, reason: '' }),
+    store: async () => null,
   },
   hosts: new ReportingHosts(),
   intern: schemaOf,

@@ -64,7 +64,7 @@ import { parseRecordingRule } from '../../src/core/alerts/rules/recording-rule.t
 import { type Selection, selectSteps } from '../../src/core/data/promql/select.ts';
 import { KnownSeries } from '../../src/core/data/protocols/scrape/known-series.ts';
 import { Scrape } from '../../src/core/data/protocols/scrape/scrape.ts';
-import { reportFromOtlp } from '../../src/core/data/protocols/otlp-metrics.ts';
+import { reportFromOtlp } from '../support/otlp.ts';
 import { decodeOtlp, measureOtlp } from '../../src/core/data/protocols/otlp-request.ts';
 import { reportFromRemoteWrite } from '../support/remote-write.ts';
 import { visitSamples } from '../../src/core/data/protocols/float-chunks.ts';
@@ -140,6 +140,8 @@ const encodedSeries = selections.map((selection) =>
 
 const schemas = createSchemaCache();
 const CPU = [series('system.cpu.utilization'), series('system.memory.usage', { 'system.memory.state': 'used' })];
+const DELTA = { host: 'web-1' as HostId, series: CPU, values: [1, 2], startMs: 1, timeMs: 2, fingerprint: 3 };
+const DELTAS = [DELTA, { ...DELTA, series: CPU.slice(0, 1), values: [0], histogram: histogramOf([1, -2]) }];
 const packed = new Uint8Array(Float64Array.of(0.5, 1, 2, 3).buffer);
 const frameContext = {
   sessionHost: 'web-1',
@@ -450,7 +452,7 @@ export const networkParsers: readonly Parser[] = [
     },
   ),
   ofMessages('OTLP', ExportMetricsServiceRequest, [ExportMetricsServiceRequest.decode(otlpRequest)], (request) =>
-    finish(reportFromOtlp(request)),
+    reportFromOtlp(request),
   ),
   ofBytes('bodies of OTLP', [otlpRequest], (bytes) => readOtlp(bytes, false)),
   ofText('bodies of OTLP in JSON', [JSON.stringify(ExportMetricsServiceRequest.decode(otlpRequest))], (json) =>
@@ -672,6 +674,7 @@ export const networkParsers: readonly Parser[] = [
         },
         () => false,
       ),
+      encodeProposal({ rows: [], hosts: [], deltas: DELTAS }, () => false),
     ],
     (bytes) => decodeProposal(bytes, schemas),
   ),

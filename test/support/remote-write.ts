@@ -5,13 +5,20 @@ import type { SampleRecord, SeriesDefinition } from '../../src/core/data/model/f
 import type { HostId } from '../../src/core/base/ids.ts';
 import { seriesKey } from '../../src/core/data/model/names.ts';
 import { readRemoteWrite } from '../../src/core/data/protocols/remote-write.ts';
-import type { Report, ReportedSeries } from '../../src/core/data/protocols/reported-series.ts';
+import type { ReportedSeries } from '../../src/core/data/protocols/reported-series.ts';
 import { SampleBatch } from '../../src/core/data/protocols/sample-batch.ts';
 import { SeriesBlocks } from '../../src/core/data/protocols/series-blocks.ts';
 import { timeAt } from '../../src/core/data/series/sample-record.ts';
 import { finish } from '../../src/core/base/work.ts';
 
 export const ANY_TIME = { now: 0, pastMaxMs: Number.MAX_SAFE_INTEGER, futureMaxMs: Number.MAX_SAFE_INTEGER };
+
+/** The series of a request, and the number of samples that were rejected, with the first reason. */
+export interface Report {
+  readonly series: readonly ReportedSeries[];
+  readonly rejected: number;
+  readonly reason: string;
+}
 
 /** @param message the decompressed body. */
 export function reportFromRemoteWrite(
@@ -21,7 +28,7 @@ export function reportFromRemoteWrite(
   const batch = new SampleBatch({ blocks, times: ANY_TIME, checkHost() {} });
   finish(readRemoteWrite(message, version, batch));
   const records = finish(batch.records(schemaOf));
-  return { series: seriesOfRecords(records), records, rejected: batch.rejected, reason: batch.reason };
+  return { series: seriesOfRecords(records), records, rejected: batch.refusals.count, reason: batch.refusals.reason };
 }
 
 function seriesOfRecords(records: readonly SampleRecord[]): ReportedSeries[] {

@@ -7,6 +7,7 @@ import type { ControlChange, ControlState } from '../../core/features/control/co
 import type { BrokerId, Millis } from '../../core/base/ids.ts';
 import type { RecordingRule } from '../../core/alerts/rules/recording-rule.ts';
 import type { TokenHosts } from '../../core/data/cluster/spare-room.ts';
+import type { Refused } from '../../core/data/protocols/refusals.ts';
 import type { Inspector } from '../../streams/charts/inspector.ts';
 import type { Random } from '../../streams/random.ts';
 import type { MonitorClient } from '../base/api/monitor-client.ts';
@@ -45,6 +46,8 @@ export interface AlertsPorts extends DocumentPorts {
   readonly upkeep: UpkeepState;
   readonly tokenHosts: TokenHosts;
   readonly trouble: () => ClusterTrouble;
+  /** The samples that the brokers have refused lately. */
+  readonly refusals: () => readonly Refused[];
   /** The number of shards whose leader this broker does not know. */
   readonly leaderlessShards: () => number;
   /** The time for which agents have been sending batches to this broker, but none was acknowledged. */

@@ -103,12 +103,7 @@ export function brokerMetrics(broker: Broker, process: BrokerProcessFigures): re
       'Estimated bytes of these series: their samples, labels, indexes and caches.',
       figures.series.bytes,
     ],
-    [
-      'vedette_refused_samples_total',
-      'counter',
-      'Samples that this broker refused because of a limit on series.',
-      figures.refusedSamples,
-    ],
+    ...refusalMetrics(broker, figures),
     ...historyMetrics(figures.history),
     ...readMetrics(figures.read),
     ['vedette_compute_threads', 'gauge', 'Threads that compute aggregates.', figures.compute.threads],
@@ -193,6 +188,21 @@ export function prometheusText(broker: Broker, process: BrokerProcessFigures): s
     histogramText('vedette_query_duration_seconds', 'Time that queries of clients took.', queries),
   ].join('');
 }
+
+const refusalMetrics = ({ refused }: Broker, { refusedSamples }: BrokerFigures): Metric[] => [
+  [
+    'vedette_refusals_total',
+    'counter',
+    'Samples that came to this broker and were not stored. With the cause `request`, whole requests. Label: cause.',
+    Array.from(refused, ([cause, count]) => [{ cause }, count] as const),
+  ],
+  [
+    'vedette_refused_samples_total',
+    'counter',
+    'Samples that this broker refused because of a limit on series.',
+    refusedSamples,
+  ],
+];
 
 const stepCacheMetrics = ({ bytes, hits, misses }: StepCacheFigures): Metric[] => [
   [

@@ -109,6 +109,8 @@ export interface Broker {
   /** `applied` emits whenever they may have changed. */
   readonly documents: DocumentPorts & { readonly applied: Observable<unknown> };
   figures(): BrokerFigures;
+  /** For each cause, the samples that it has refused. */
+  readonly refused: ReadonlyMap<string, number>;
   /** The durations of agents' batches and clients' queries. */
   readonly durations: { readonly writes: Histogram; readonly queries: Histogram };
   /** Returns the agents that report to this broker, to ask them for their statecharts. */

@@ -88,6 +88,7 @@ function brokerOf(layers: Layers, running: Pick<Broker, 'left' | 'health' | 'rea
     agents: () => storage.ingest.agents(),
     stepsOf: storage.steps.stepsOf,
     service,
+    refused: storage.refusals.totals,
     durations: { writes: storage.ingest.durations, queries: queries.durations },
     view: status.view,
     admin: status.admin,

@@ -110,8 +110,8 @@ export function createClusterDirectory(ports: ClusterDirectoryPorts): ClusterDir
         if (leader !== null) lastLeaders.set(shard, leader);
         else if (lastLeaders.get(shard) === to) lastLeaders.delete(shard);
         if (outcome.outcome !== 'done') return done(outcome);
-        const { value: samples, message } = outcome.value;
-        done({ outcome: 'done', value: samples === 0 ? null : { samples, message } });
+        const { value: samples, message, histograms = 0, isLate = false } = outcome.value;
+        done({ outcome: 'done', value: samples === 0 ? null : { samples, message, histograms, isLate } });
       });
     },
     stop() {

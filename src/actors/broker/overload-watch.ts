@@ -10,6 +10,7 @@
 import { CoveredTime } from '../../core/base/covered-time.ts';
 import type { BrokerId, Millis } from '../../core/base/ids.ts';
 import { limits } from '../../core/base/limits.ts';
+import type { Refused } from '../../core/data/protocols/refusals.ts';
 import type { LostTime } from '../../machines/host-session.ts';
 import { type OverloadEffect, overloadMachine } from '../../machines/overload.ts';
 import { consume } from '../../streams/channel.ts';
@@ -33,6 +34,8 @@ export interface OverloadWatch {
   storageProblems(): ReadonlyMap<BrokerId, string>;
   /** The brokers that were heard lately, and lack or convert history. */
   historyStatus(): HistoryStatus;
+  /** The samples that this broker and the others have refused lately. */
+  refusals(): readonly Refused[];
   /** The latest time that a broker has counted; 0 if none has told one. A count stands still while its broker is stopped. */
   countedMs(): Millis;
   /** The longest time that a request which is handled now may have waited for this broker. */
@@ -55,6 +58,8 @@ export interface OverloadWatchPorts {
   readonly storageProblem: () => string;
   /** It is called only where it is needed, because a broker makes its own report every few milliseconds. */
   readonly history: () => HistoryReport;
+  /** Likewise. */
+  readonly refusals: () => readonly Refused[];
   /** The heartbeat interval of agents. */
   readonly heartbeatMs: () => Millis;
   readonly clock: Clock;
@@ -100,6 +105,9 @@ const countedWaitMs = (waitedMs: Millis, slowingForMs: Millis | null): Millis =>
 
 const where = (reports: Map<BrokerId, LoadReport | null>, matches: (report: LoadReport) => boolean): BrokerId[] =>
   [...reports].flatMap(([id, report]) => (report !== null && matches(report) ? [id] : [])).sort();
+
+const refusalsIn = (reports: Map<BrokerId, LoadReport | null>): Refused[] =>
+  [...reports.values()].flatMap((report) => report?.refusals ?? []);
 
 const delaysAny = (peers: Iterable<Peer>, at: Millis): boolean =>
   [...peers].some(({ report, reportedAt }) => report?.delaysHeartbeats === true && at - reportedAt < silentMs);
@@ -219,9 +227,9 @@ export function createOverloadWatch(ports: OverloadWatchPorts): OverloadWatch {
     updatedAt = at;
   }
 
+  const fullReport = () => ({ ...ownReport(clock.monotonic()), ...ports.history(), refusals: ports.refusals() });
   function sendReport(to: BrokerId): void {
-    const load = { ...ownReport(clock.monotonic()), ...ports.history() };
-    peers.send(to, { kind: 'hostHeartbeats', hosts: [], relay: false, load });
+    peers.send(to, { kind: 'hostHeartbeats', hosts: [], relay: false, load: fullReport() });
   }
 
   const noteMembers = (): void => followMembers(others, ports);
@@ -277,8 +285,8 @@ export function createOverloadWatch(ports: OverloadWatchPorts): OverloadWatch {
     },
     storageProblems: () =>
       new Map([...reports(clock.monotonic())].map(([id, report]) => [id, report?.storageProblem ?? ''])),
-    historyStatus: () =>
-      historyStatus(reports(clock.monotonic()).set(self, { ...ownReport(clock.monotonic()), ...ports.history() })),
+    historyStatus: () => historyStatus(reports(clock.monotonic()).set(self, fullReport())),
+    refusals: () => refusalsIn(reports(clock.monotonic()).set(self, fullReport())),
     countedMs: () => Math.max(...Array.from(reports(clock.monotonic()).values(), (one) => one?.countedMs ?? 0)),
     recentWaitMs,
     isStrained: () => recentWaitMs() > usualWaitMs || delaysAny(others.values(), clock.monotonic()),

@@ -46,8 +46,8 @@ export function createRequestHandler(ports: RequestHandlerPorts): Handler {
     }
     shard.propose(rows, (outcome) => {
       if (outcome.outcome !== 'done') return done(outcome);
-      const { samples, message } = outcome.value ?? { samples: 0, message: '' };
-      done({ outcome: 'done', value: { ...doneResult(samples), message } });
+      const { samples, ...details } = outcome.value ?? { samples: 0 };
+      done({ outcome: 'done', value: { ...doneResult(samples), ...details } });
     });
   }
 

@@ -29,7 +29,7 @@ import { logFailures } from './limits/log-failures.ts';
 import { logCounts } from './limits/log-counts.ts';
 import { logLines } from './limits/log-lines.ts';
 import { logSearch } from './limits/log-search.ts';
-import { imports, protocols, remoteWrite } from './limits/protocols.ts';
+import { deltas, imports, protocols, remoteWrite } from './limits/protocols.ts';
 import { log, raft, snapshots } from './limits/raft.ts';
 import { compute, explain, promql, queries, stepCache, subscriptions, webTransport } from './limits/reading.ts';
 import { redis } from './limits/redis.ts';
@@ -96,6 +96,7 @@ export const limits = {
   ingest,
   requests,
   protocols,
+  deltas,
   remoteWrite,
   imports,
   redis,

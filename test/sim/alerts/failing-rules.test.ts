@@ -124,6 +124,7 @@ test('if the hosts cannot be listed, the rules about them fail, and the log says
     externalLabels: () => Promise.resolve({}),
     recordingRules: { all: () => [] },
     followerProblems: () => null,
+    refusals: () => [],
     ...{ leaderlessShards: () => 0, overloadedBrokers: () => 0, clocks: () => ({ heard: [], doubtedClocks: [] }) },
     ...{ others: () => [], runs: () => [], receivers: () => new Map(), outcomes: () => new Map() },
     ...{

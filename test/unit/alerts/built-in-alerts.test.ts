@@ -51,6 +51,8 @@ const USUAL: Samples = {
   vedette_queries_total: [1, 40],
 };
 
+const NO_TROUBLE = { leaderlessShards: () => 0, overloadedBrokers: () => 0, refusals: () => [] };
+
 /** The alerts that fired within twenty minutes. */
 async function firedIn(samples: Samples, { hasTooManySeries = false, points = 13 } = {}): Promise<string[]> {
   const clock = createVirtualClock({ startMs: 1_700_000_000_000 });
@@ -112,8 +114,7 @@ async function firedIn(samples: Samples, { hasTooManySeries = false, points = 13
       pool,
       clock,
       state: { ...createControlState(), brokers },
-      leaderlessShards: () => 0,
-      overloadedBrokers: () => 0,
+      ...NO_TROUBLE,
       clocks: () => ({ heard: [B1], doubtedClocks: [] }),
       others: () => [],
       receivers: () => new Map(),

@@ -39,7 +39,7 @@ function startAgent({ allowed = ['*'] } = {}) {
       acceptedTimes: () => ({ now: clock.now(), pastMaxMs: 60_000, futureMaxMs: 60_000 }),
       async store(records) {
         for (const { host } of records) seen.stored.add(host);
-        return { samples: 0, reason: '' };
+        return null;
       },
     },
     hosts: new ReportingHosts(),

@@ -4,13 +4,11 @@ import { test } from 'uvu';
 import { type HostRows, type SeriesDefinition } from '../../../src/core/data/model/frame.ts';
 import type { HostId } from '../../../src/core/base/ids.ts';
 import { opentelemetry, prometheus } from '../../../src/core/data/proto/proto.ts';
-import { reportFromOtlp } from '../../../src/core/data/protocols/otlp-metrics.ts';
-import { reportFromRemoteWrite } from '../../support/remote-write.ts';
-import type { Report } from '../../../src/core/data/protocols/reported-series.ts';
+import { reportFromOtlp } from '../../support/otlp.ts';
+import { type Report, reportFromRemoteWrite } from '../../support/remote-write.ts';
 import { WriteRequestDraft } from '../../../src/core/data/protocols/encode-write-request.ts';
 import { SentSeries } from '../../../src/core/data/protocols/sent-series.ts';
 import { seriesKey } from '../../../src/core/data/model/names.ts';
-import { finish } from '../../../src/core/base/work.ts';
 import { pack } from '../../../src/core/data/model/series-codec.ts';
 import { schemaOf } from '../../../src/actors/cluster/shard/schemas.ts';
 
@@ -87,7 +85,7 @@ test('OTLP: two libraries that would share a series get their names as labels', 
   };
   const keysOf = (...scopeMetrics: object[]) => {
     const request = ExportMetricsServiceRequest.fromObject({ resourceMetrics: [{ scopeMetrics }] });
-    return finish(reportFromOtlp(request)).series.map(({ definition }) => seriesKey(definition));
+    return reportFromOtlp(request).series.map(({ definition }) => seriesKey(definition));
   };
   assert.deepEqual(keysOf(library('http', '1', 'GET', 'PUT'), library('fetch', '1', 'GET')), [
     'calls{m=GET,otel_scope_name=http}',
@@ -110,7 +108,7 @@ test('remote write: a series without a name is refused with its labels', () => {
 test('OTLP: gauges, sums, histograms and summaries; host and service come from the resource', () => {
   const text = (key: string, value: string) => ({ key, value: { stringValue: value } });
   const point = { timeUnixNano: '1700000000123000000', attributes: [text('http.route', '/'), text('empty', '')] };
-  const work = reportFromOtlp(
+  const report = reportFromOtlp(
     ExportMetricsServiceRequest.fromObject({
       resourceMetrics: [
         {
@@ -143,7 +141,6 @@ test('OTLP: gauges, sums, histograms and summaries; host and service come from t
       ],
     }),
   );
-  const report = finish(work);
   const labels = 'http.route=/,job=shop';
   const at = 1_700_000_000_123;
   assert.deepEqual(seriesOf(report), [
@@ -155,8 +152,10 @@ test('OTLP: gauges, sums, histograms and summaries; host and service come from t
     ['web-1', `request_duration_seconds_count{${labels}}`, '', 'counter', [[at, 4]]],
     ['web-1', `request_duration_seconds_sum{${labels}}`, 's', 'counter', [[at, 2.5]]],
   ]);
-  assert.equal(report.rejected, 1);
-  assert.match(report.reason, /^changes has only the change .*TEMPORALITY_PREFERENCE=cumulative/);
+  assert.deepEqual(
+    report.deltas.map(({ series, values, timeMs }) => [series.map(seriesKey), values, timeMs]),
+    [[[`changes{${labels}}`], [3], at]],
+  );
 });
 
 /** The series of resources that have one gauge each, without `target_info`. */
@@ -172,7 +171,7 @@ function keysOfGauges(...resources: (readonly [ofResource: object, ofPoint: obje
       { metrics: [{ name: 'm', gauge: { dataPoints: [{ attributes: attributes(ofPoint), asInt: 1 }] } }] },
     ],
   }));
-  const { series } = finish(reportFromOtlp(ExportMetricsServiceRequest.fromObject({ resourceMetrics })));
+  const { series } = reportFromOtlp(ExportMetricsServiceRequest.fromObject({ resourceMetrics }));
   return series.flatMap(({ definition }) => (definition.metric === 'm' ? seriesKey(definition) : []));
 }
 

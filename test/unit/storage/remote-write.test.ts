@@ -4,7 +4,7 @@ import { test } from 'uvu';
 import { seriesKey } from '../../../src/core/data/model/names.ts';
 import { prometheus } from '../../../src/core/data/proto/proto.ts';
 import { LabelCache } from '../../../src/core/data/protocols/label-cache.ts';
-import type { Report } from '../../../src/core/data/protocols/reported-series.ts';
+import type { Report } from '../../support/remote-write.ts';
 import { SeriesBlocks } from '../../../src/core/data/protocols/series-blocks.ts';
 import { STALE } from '../../../src/core/data/series/sample-record.ts';
 import { finish } from '../../../src/core/base/work.ts';

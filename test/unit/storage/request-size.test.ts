@@ -42,7 +42,7 @@ const VALUE = Uint8Array.of(0x21, 0, 0, 0, 0, 0, 0, 0, 0);
 async function write(format: generated.vedette.v1.WriteFormat, body: Uint8Array, heapBytes = 512 * 2 ** 20) {
   const acceptedTimes = () => ({ now: 0, pastMaxMs: 1, futureMaxMs: 1 });
   const intake = createSampleIntake({
-    sink: { acceptedTimes, store: async () => ({ samples: 0, reason: '' }) },
+    sink: { acceptedTimes, store: async () => null },
     ...{ hosts: new ReportingHosts(), intern: schemaOf, clock: createRealClock(), random: createRandom('sizes') },
     heapBytes,
   });

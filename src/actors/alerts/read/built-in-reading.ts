@@ -17,6 +17,7 @@ import type { AlertContext, ClusterTrouble } from '../context.ts';
 import { followerErrors, type FollowerPorts } from './follower-errors.ts';
 import type { HostList } from './host-list.ts';
 import { problemReading } from './problem-reading.ts';
+import { refusalReading } from './refusal-reading.ts';
 import { createTargetReadings, selectorOf, type TargetReadingsPorts } from './target-readings.ts';
 import { backupReading, dashboardCertificateReading, dashboardReading, outageReading } from './upkeep-readings.ts';
 import type { Reading } from './reading.ts';
@@ -24,7 +25,7 @@ import type { Reading } from './reading.ts';
 export interface BuiltInPorts
   extends TargetReadingsPorts,
     FollowerPorts,
-    Pick<AlertContext, 'leaderlessShards' | 'others' | 'verdicts' | 'checks' | 'upkeep'> {
+    Pick<AlertContext, 'leaderlessShards' | 'others' | 'verdicts' | 'checks' | 'upkeep' | 'refusals'> {
   readonly state: Pick<ControlState, 'brokers' | 'events'>;
   readonly overloadedBrokers: () => number;
   readonly clocks: () => Pick<ClusterTrouble, 'heard' | 'doubtedClocks'>;
@@ -192,6 +193,7 @@ export function createBuiltInReading(
     'vedette.cluster.overloaded_brokers': () => clusterReading(ports.overloadedBrokers()),
     'vedette.cluster.rows_change': () => rateChange(ports, 'vedette_acked_rows_total').then(clusterReading),
     'vedette.cluster.queries_change': () => rateChange(ports, 'vedette_queries_total').then(clusterReading),
+    'vedette.cluster.refusing': () => refusalReading(ports.refusals()),
     'vedette.cluster.unwatched': () => outageReading(ports.upkeep, clock.now()),
     'vedette.dashboard.down': () => dashboardReading(ports.upkeep, clock.now()),
     'vedette.dashboard.certificate_failing': () => dashboardCertificateReading(ports.upkeep),

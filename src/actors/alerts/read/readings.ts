@@ -1,5 +1,6 @@
 // The input of alert rules: samples of the hosts, results of queries, and metrics that the brokers compute (built-in-reading.ts). A reading
 // also says whether a missing value means that a problem is over, or only that rows are late.
+import { OVER_LIMIT_METRIC } from '../../../core/alerts/rules/broker-rules.ts';
 import { isBuiltInMetric } from '../../../core/alerts/rules/built-in.ts';
 import { levelOf, worseOf } from '../../../core/alerts/judge/level.ts';
 import type { Rule } from '../../../core/alerts/rules/rule.ts';
@@ -23,6 +24,7 @@ import { createSeriesDetails, lastPoint, seriesByHost } from './series-values.ts
 import { createMetricPresence, type MetricPresence } from './metric-presence.ts';
 import { failIfNativeIsMissed } from './missed-natives.ts';
 import type { Reading } from './reading.ts';
+import { refusalText } from './refusal-reading.ts';
 
 export interface Readings extends Pick<MetricPresence, 'neededRules'> {
   /** Rejects with a VedetteError if nothing can be read now. @param alerted the hosts for which the rule has alerts. */
@@ -111,8 +113,10 @@ export function createReadings(
     if (rule.together) {
       // The leader reports its own rows. So if no broker has the series, it no longer exists. For example, Redis is no longer used.
       const isSeriesGone = complete && series.length === 0 && rule.hosts.some(isOwnHost);
+      const overLimit = rule.metric === OVER_LIMIT_METRIC ? refusalText(ports.refusals(), 'series-limit') : '';
       return {
         values,
+        ...(overLimit && { reasons: new Map([['cluster', overLimit]]) }),
         isPartial: !complete,
         isGone: (subject) => subject !== 'cluster' || isSeriesGone,
         arrivedUntil: () => (complete ? clock.now() - rowsLateMs : SHARD_MISSING),

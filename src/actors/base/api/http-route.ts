@@ -58,6 +58,8 @@ export interface Route {
   readonly body?: BodyKind;
   /** @returns the value to send as JSON with status 200, or a `reply`. @throws VedetteError */
   readonly handle: (request: HttpRequest) => unknown;
+  /** Is told if the body of a caller who was admitted is too large, or cannot be read. */
+  readonly unreadable?: (error: Error) => void;
   /** The body of errors, for protocols that have a format of their own. By default, it is JSON with `error`. */
   readonly describeError?: (
     message: string,

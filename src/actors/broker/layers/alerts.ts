@@ -86,6 +86,7 @@ export function startAlerts(below: Below) {
       directory.brokers.flatMap((broker) => (broker.state === 'up' ? (directory.client(broker.id) ?? []) : [])),
     leaderlessShards: () => layouts.current.replicas.filter((_, shard) => directory.leaderOf(shard) === null).length,
     trouble: () => status.overload.trouble(),
+    refusals: () => status.overload.refusals(),
     unackedForMs: () => storage.ingest.unackedForMs,
     hasLowestId: () => !peers.views.some((peer) => peer.state === 'up' && peer.id < id),
     sendMessage,

@@ -76,6 +76,7 @@ function watchOverload({ base, cluster, storage }: Below, above: Upcalls): Overl
     isAnnouncing: () => above.alerts().alerts.isAnnouncingOverload(),
     ownClock: () => ({ doubtsClock: clock.hasWarned(), countedMs: clock.countedMs() }),
     history: () => historyReport(storage.history),
+    refusals: () => storage.refusals.recent(),
     storageProblem: () => storage.redis.status().reason,
     heartbeatMs: () => cluster.control.config['agents.heartbeatMs'],
     clock,

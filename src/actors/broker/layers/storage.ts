@@ -9,6 +9,7 @@ import type { Gatherer } from '../../storage/ingest/gatherer.ts';
 import { createHostHeartbeats } from '../../storage/ingest/host-heartbeats.ts';
 import { createIngest, type IngestPorts } from '../../storage/ingest/ingest.ts';
 import { createPacing } from '../../storage/ingest/pacing.ts';
+import { createRefusalLog, type RefusalLog } from '../../storage/ingest/refusal-log.ts';
 import { type BrokerIntakePorts, createBrokerIntake } from '../../storage/protocols/broker-intake.ts';
 import { createImportIntake } from '../../storage/protocols/import-intake.ts';
 import { type BrokerStorage, createBrokerStorage } from '../../storage/redis/broker-storage.ts';
@@ -33,9 +34,10 @@ export function startStorage(below: Below, above: Upcalls) {
 
   const readers = createShardReaders(directory, clock);
   const steps = stops.add(createBrokerSteps({ directory, clock, inspector, storage: laterRedis }));
-  const { ingest, pacing } = startSessions(below, steps, above);
+  const refusals = createRefusalLog(clock);
+  const { ingest, pacing } = startSessions(below, steps, refusals, above);
   const history = stops.add(startHistory(below, readers));
-  const { samples, imports } = startIntakes(below, ingest, history);
+  const { samples, imports } = startIntakes(below, ingest, history, refusals);
   const redis = createBrokerStorage({ ...broker, redis: broker.redis ?? null, directory, readers });
   stops.add(laterRedis.set(redis));
   seriesMemory.intake = samples.known;
@@ -51,11 +53,16 @@ export function startStorage(below: Below, above: Upcalls) {
   });
   stops.add(hostHeartbeats);
 
-  return { readers, steps, ingest, pacing, history, samples, imports, redis };
+  return { readers, steps, ingest, pacing, history, samples, imports, refusals, redis };
 }
 
 /** The sessions of agents, and the pacing that slows them when the brokers are busy. */
-function startSessions({ base, cluster }: Below, steps: Required<IngestPorts>['steps'], above: Upcalls) {
+function startSessions(
+  { base, cluster }: Below,
+  steps: Required<IngestPorts>['steps'],
+  refusals: RefusalLog,
+  above: Upcalls,
+) {
   const { id, clock, random, inspector, warn } = base.broker;
   const { directory, control, schemas, rowQueue } = cluster;
   const common = { directory, clock, inspector, warn };
@@ -72,6 +79,7 @@ function startSessions({ base, cluster }: Below, steps: Required<IngestPorts>['s
     queue: rowQueue,
     pacing,
     steps,
+    refused: refusals.note,
     config: () => control.config,
     recentWaitMs: () => above.status().overload.recentWaitMs(),
     hasNoChecks: (host, agent) => above.alerts().checks.votes.hearIdle(host, agent),
@@ -98,7 +106,12 @@ function startHistory({ base, cluster }: Below, readers: ShardReaders): BrokerHi
 }
 
 /** The intakes for samples that do not come in rows: `samples` takes live ones, and `imports` takes old ones. */
-function startIntakes({ base, cluster }: Below, router: Gatherer, room: BrokerIntakePorts['room']) {
+function startIntakes(
+  { base, cluster }: Below,
+  router: Gatherer,
+  room: BrokerIntakePorts['room'],
+  refusals: RefusalLog,
+) {
   const { broker, stops } = base;
   const { directory, control, schemas, rowQueue } = cluster;
   const common: BrokerIntakePorts = {
@@ -109,6 +122,7 @@ function startIntakes({ base, cluster }: Below, router: Gatherer, room: BrokerIn
     heapBytes: broker.heapBytes,
     hasNewFormats: () => control.features.has('release-0.7'),
     room,
+    refused: refusals.note,
     address: broker.grpcAddress,
     shardOf: (host) => directory.shardOf(host),
     intern: schemas.intern,

@@ -4,6 +4,7 @@
 //   propose ─▶ queue ─▶ drop known rows ─▶ entry ─▶ Raft ─▶ outcome ─▶ all callers with rows in the entry
 //
 // The parts are in proposing/: the queue, the timer that flushes it, the filler that drops known rows, and the pending entries.
+// The deltas of OTLP have a queue and entries of their own there.
 //
 // Invariants
 //   1. A row is not proposed again while an entry with it may still be applied. If an entry takes too long, its callers get `unknown`, but
@@ -15,6 +16,7 @@ import { limits } from '../../../core/base/limits.ts';
 import { sizeText } from '../../../core/base/text/units.ts';
 import { type NotDone, notDone } from '../../../core/data/cluster/outcome.ts';
 import type { HostUpdate } from './hosts/host-records.ts';
+import { DeltaProposer } from './proposing/delta-proposer.ts';
 import { EntryFiller, type EntryFillerPorts } from './proposing/entry-filler.ts';
 import { createFlushTimer } from './proposing/flush-timer.ts';
 import { createPendingEntries, newPendingEntry, type PendingEntriesPorts } from './proposing/pending-entries.ts';
@@ -48,7 +50,11 @@ export function createProposer(ports: ProposerPorts): Proposer {
   const { raft, clock, tick } = ports;
   const queue = new ProposalQueue();
   const filler = new EntryFiller(ports);
-  const pending = createPendingEntries(ports, (entry) => filler.forget(entry));
+  const pending = createPendingEntries(ports, (entry) => {
+    filler.forget(entry);
+    deltas.schedule();
+  });
+  const deltas: DeltaProposer = new DeltaProposer({ raft, clock, filler, pending, settled: scheduleGathered });
   const timer = createFlushTimer({ raft, queue, pending, clock, tick }, flush);
   let stopped = false;
 
@@ -83,6 +89,7 @@ export function createProposer(ports: ProposerPorts): Proposer {
 
   function refuseAll(): void {
     for (const { done } of queue.clear()) done(notLeading(raft.status.leader));
+    deltas.refuseAll(notLeading(raft.status.leader));
   }
 
   return {
@@ -95,11 +102,12 @@ export function createProposer(ports: ProposerPorts): Proposer {
       }
       const { rows, samples = [] } = proposal;
       const bytes = recordsBytes({ rows, samples });
-      if (queue.bytes() + bytes > waitingBytesMax) {
+      if (queue.bytes() + deltas.bytes + bytes > waitingBytesMax) {
         const message = `more than ${sizeText(waitingBytesMax)} of rows are waiting for ${raft.id}`;
         clock.defer(() => done(notDone('RESOURCE_EXHAUSTED', message, leader)));
         return;
       }
+      if (proposal.deltas !== undefined) return deltas.add(proposal.deltas, done);
       queue.add({ proposal, bytes, done });
       timer.schedule();
     },
@@ -131,8 +139,9 @@ export function createProposer(ports: ProposerPorts): Proposer {
 }
 
 /** Returns the reason why the leader cannot take a proposal now; null if it can. */
-function refusalOf({ isImport }: LeaderProposal, ports: ProposerPorts): NotDone | null {
+function refusalOf({ isImport, deltas }: LeaderProposal, ports: ProposerPorts): NotDone | null {
   const { id, status } = ports.raft;
+  if (deltas !== undefined && !status.serving) return notLeading(status.leader);
   if (isImport === true && ports.isFilingBehind())
     return notDone('RESOURCE_EXHAUSTED', `the history files of ${id} are behind its log`, status.leader);
   return null;

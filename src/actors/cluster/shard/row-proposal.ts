@@ -3,6 +3,7 @@ import type { HostRows, SampleRecord, Schema } from '../../../core/data/model/fr
 import type { HostId } from '../../../core/base/ids.ts';
 import type { Outcome } from '../../../core/data/cluster/outcome.ts';
 import { vedette } from '../../../core/data/proto/proto.ts';
+import { type Delta, deltaFromProto, deltaToProto } from '../../../core/data/protocols/otlp-deltas.ts';
 import { decodeHead, decodeRecords, encodeRecords } from './rows-codec.ts';
 import { changeToProto, namedSchemaToProto, schemaFromProto } from './schema-codec.ts';
 import type { SchemaCache } from './schemas.ts';
@@ -21,13 +22,19 @@ export interface RowProposal {
   readonly mayWait?: boolean;
   /** True if its samples go only into files. Only once the feature `imports` is on. */
   readonly isImport?: boolean;
+  /** A proposal with these has nothing else. Only once the format `release-0.7` is on. */
+  readonly deltas?: readonly Delta[];
 }
 
-/** Samples that a shard's leader refused because of a limit. It stored the others of the proposal. */
+/** Samples that a shard's leader refused. It stored the others of the proposal. */
 export interface RefusedSamples {
   readonly samples: number;
+  /** The native histograms among them. */
+  readonly histograms?: number;
   /** Names the limit, its value, and how to raise it. */
   readonly message: string;
+  /** True if the message names no limit, but a delta that came too late. */
+  readonly isLate?: boolean;
 }
 
 export type ProposalOutcome = Outcome<RefusedSamples | null>;
@@ -53,18 +60,22 @@ export function encodeProposal(
     hosts: hosts.map(({ host, labels }) => ({ hostId: host, labels: { ...labels } })),
     ...(proposal.mayWait === true && { mayWait: true }),
     ...(proposal.isImport === true && { isImport: true }),
+    deltas: proposal.deltas?.map(deltaToProto) ?? null,
   }).finish();
   return encodeRecords(head, { rows, samples });
 }
 
-/** Adds up two refusals. The first one gives the message. */
-export const addRefused = (a: RefusedSamples | null, b: RefusedSamples | null): RefusedSamples | null =>
-  a === null || b === null ? (a ?? b) : { samples: a.samples + b.samples, message: a.message };
+/** Adds up two refusals. The first one gives the message. A late delta goes first, because the leader raises the alert about a limit itself. */
+export function addRefused(a: RefusedSamples | null, b: RefusedSamples | null): RefusedSamples | null {
+  if (a === null || b === null) return a ?? b;
+  const first = b.isLate === true && a.isLate !== true ? b : a;
+  return { ...first, samples: a.samples + b.samples, histograms: (a.histograms ?? 0) + (b.histograms ?? 0) };
+}
 
 /** @throws UnknownSchema if the sender must include the series, Error if the bytes are not a valid proposal. */
 export function decodeProposal(bytes: Uint8Array, schemas: Pick<SchemaCache, 'find' | 'intern'>): RowProposal {
   const { head, rowsOffset } = decodeHead(bytes);
-  const { schemas: includedSchemas, hosts, mayWait, isImport } = vedette.v1.ShardProposal.decode(head);
+  const { schemas: includedSchemas, hosts, mayWait, isImport, deltas } = vedette.v1.ShardProposal.decode(head);
   const included = new Map<string, Schema>();
   const find = (hash: string) => included.get(hash) ?? schemas.find(hash);
   for (const given of includedSchemas) {
@@ -76,5 +87,6 @@ export function decodeProposal(bytes: Uint8Array, schemas: Pick<SchemaCache, 'fi
     hosts: hosts.map(({ hostId, labels }) => ({ host: (hostId ?? '') as HostId, labels: labels ?? {} })),
     ...(mayWait && { mayWait }),
     ...(isImport && { isImport }),
+    ...(deltas.length > 0 && { deltas: deltas.map(deltaFromProto) }),
   };
 }

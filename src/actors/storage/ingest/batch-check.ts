@@ -6,6 +6,7 @@ import { checkHostLabels } from '../../../core/data/model/label-check.ts';
 import type { Schema } from '../../../core/data/model/frame.ts';
 import { type HostId, parseReportedHostId, type ShardId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
+import { isOwnHost } from '../../../core/data/model/own-hosts.ts';
 import type { vedette } from '../../../core/data/proto/proto.ts';
 import { DeltaReader } from '../../../core/data/model/row-deltas.ts';
 import { labelBytes, pack } from '../../../core/data/model/series-codec.ts';
@@ -17,6 +18,7 @@ import type { HostHint } from '../../cluster/shard/row-proposal.ts';
 import { recordBytes } from '../../cluster/shard/rows-codec.ts';
 import type { SchemaCache } from '../../cluster/shard/schemas.ts';
 import { type BatchSplit, createBatchSplit } from './batch-split.ts';
+import type { RefusalLog } from './refusal-log.ts';
 import { createSessionSchemas } from './session-schemas.ts';
 
 export interface CheckedBatch {
@@ -35,6 +37,7 @@ export interface BatchCheckPorts {
   readonly config: () => ClusterConfig;
   /** @throws VedetteError PERMISSION_DENIED if the agent may not report for this host. */
   readonly checkHost: (host: HostId) => void;
+  readonly refused?: RefusalLog['note'] | undefined;
 }
 
 export interface BatchCheck {
@@ -97,6 +100,12 @@ export function createBatchCheck({ checkHost, ...ports }: BatchCheckPorts): Batc
     return { host, labels };
   }
 
+  /** The rows of a broker are rejected only if its clock is wrong, which has its own alert. */
+  function noteLoss({ host, samples, reason }: RejectedFrame, cause = reason): void {
+    if (samples > 0 && !isOwnHost(host))
+      ports.refused?.({ cause: 'rows', count: samples, reason: `in rows of ${JSON.stringify(host)}: ${cause}` });
+  }
+
   return {
     announce: (id, schema) => schemas.keep(id, { host: '', schema }),
     check(batch, hello) {
@@ -131,9 +140,14 @@ export function createBatchCheck({ checkHost, ...ports }: BatchCheckPorts): Batc
           const cause = checked.code === 'unknown_schema' ? schemas.whyRejected(frame.schemaId ?? 0) : undefined;
           reject({ ...checked, reason: cause ?? checked.reason });
           if (checked.code === 'unknown_schema') unknownSchemas.add(frame.schemaId ?? 0);
+          // Rows whose schema was only unknown are sent again.
+          if (checked.code !== 'unknown_schema' || cause !== undefined) noteLoss(checked, cause);
           continue;
         }
-        if (checked.leftOut !== null) reject(checked.leftOut);
+        if (checked.leftOut !== null) {
+          reject(checked.leftOut);
+          noteLoss(checked.leftOut);
+        }
         const { host, timestamps } = checked.rows;
         checkHost(host);
         split.add(checked.rows);

@@ -6,6 +6,8 @@ import type { HostRows, SampleRecord, Schema } from '../../../core/data/model/fr
 import type { HostId, ShardId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { definitionBytes, labelBytes, selectRows, seriesBytes } from '../../../core/data/model/series-codec.ts';
+import { each, sorted, type Work } from '../../../core/base/work.ts';
+import { type Delta, deltaBytes } from '../../../core/data/protocols/otlp-deltas.ts';
 import { selectSamples } from '../../../core/data/series/sample-record.ts';
 import type { HostHint, RowProposal } from '../../cluster/shard/row-proposal.ts';
 import { recordBytes, sampleRecordBytes } from '../../cluster/shard/rows-codec.ts';
@@ -101,6 +103,27 @@ export function createBatchSplit(shardOf: (host: HostId) => ShardId): BatchSplit
     },
     finish: () => parts,
   };
+}
+
+/** The deltas of OTLP get proposals of their own. They are in order of time, because a late delta changes the samples after it. */
+export function* splitDeltas(
+  all: readonly Delta[],
+  shardOf: (host: HostId) => ShardId,
+): Work<ReturnType<BatchSplit['finish']>> {
+  const parts: ReturnType<BatchSplit['finish']> = [];
+  const open = new Map<ShardId, { readonly deltas: Delta[]; bytes: number }>();
+  yield* each(yield* sorted([...all], 2, (a, b) => a.timeMs - b.timeMs), 100, (delta) => {
+    const shard = shardOf(delta.host);
+    const bytes = deltaBytes(delta);
+    let part = open.get(shard);
+    if (part === undefined || part.bytes + bytes > proposalBytes) {
+      open.set(shard, (part = { deltas: [], bytes: 0 }));
+      parts.push({ shard, proposal: { rows: [], hosts: [], deltas: part.deltas } });
+    }
+    part.deltas.push(delta);
+    part.bytes += bytes;
+  });
+  return parts;
 }
 
 const schemaParts = new WeakMap<Schema, readonly SchemaPart[]>();

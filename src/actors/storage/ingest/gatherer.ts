@@ -3,7 +3,8 @@
 // Invariants
 //   1. A proposal waits only if its sender is known to be slow, and there are many of those. So the tick limits nobody's throughput.
 //   2. The proposals for a shard leave in the order in which they came. One that must not wait takes the earlier ones along.
-//   3. Proposals with samples of other programs are not joined, because each sender must learn which of its own were refused.
+//   3. Proposals with samples of other programs are not joined, because each sender must learn which of its own were refused. Deltas of
+//      OTLP do not wait at all: their leader gathers them.
 //   4. Nothing waits just after a broker was lost. The elections take long enough.
 import { filter, map, NEVER, type Observable, pairwise, startWith } from 'rxjs';
 import { cached } from '../../../core/base/cached.ts';
@@ -95,7 +96,8 @@ export function createGatherer(router: Router, clock: Clock, losses: Observable<
 
   return {
     submit(shard, proposal, done, sender) {
-      const mayWait = sender !== undefined && senders.mayWait(sender, clock.monotonic());
+      const mayWait =
+        sender !== undefined && proposal.deltas === undefined && senders.mayWait(sender, clock.monotonic());
       if (mayWait && !isOff()) return hold(shard, proposal, done);
       send(shard);
       return router.submit(shard, proposal, done);

@@ -57,7 +57,7 @@ export interface Ingest {
   stop(): void;
 }
 
-export interface IngestPorts extends Pick<ReportSessionPorts, 'hasNoChecks'> {
+export interface IngestPorts extends Pick<ReportSessionPorts, 'hasNoChecks' | 'refused'> {
   readonly directory: Directory;
   readonly schemas: SchemaCache;
   readonly queue: Pick<RowQueue, 'add' | 'addUrgent' | 'urgent'>;

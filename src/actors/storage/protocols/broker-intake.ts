@@ -5,25 +5,28 @@ import type { InternSchema } from '../../../core/data/model/frame-check.ts';
 import type { SampleRecord } from '../../../core/data/model/frame.ts';
 import type { HostId, Millis, ShardId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
+import type { Delta } from '../../../core/data/protocols/otlp-deltas.ts';
 import { ReportingHosts } from '../../../core/data/protocols/reporting-hosts.ts';
 import { each, type Work } from '../../../core/base/work.ts';
 import type { HostHeartbeat } from '../../../streams/envelope.ts';
 import type { Random } from '../../../streams/random.ts';
 import { runWork, whenAborted } from '../../../streams/run-work.ts';
 import { acceptedTimes } from '../ingest/batch-check.ts';
-import { type BatchSplit, createBatchSplit } from '../ingest/batch-split.ts';
+import { type BatchSplit, createBatchSplit, splitDeltas } from '../ingest/batch-split.ts';
 import type { Gatherer } from '../ingest/gatherer.ts';
 import type { RowQueue } from '../ingest/row-queue.ts';
-import type { RefusedSamples } from '../../cluster/shard/row-proposal.ts';
+import { addRefused, type RefusedSamples } from '../../cluster/shard/row-proposal.ts';
 import { type OldSamplePorts, refusingBackfill, withRoom } from './old-samples.ts';
-import { createSampleIntake, type Refusal, type SampleIntake, type SampleIntakePorts } from './sample-intake.ts';
+import { createSampleIntake, type SampleIntake, type SampleIntakePorts } from './sample-intake.ts';
 
 export interface BrokerIntake extends SampleIntake {
   /** Returns the heartbeats that are due. Call it every `limits.peers.beatMs`. */
   takeHeartbeats(): HostHeartbeat[];
 }
 
-export interface BrokerIntakePorts extends OldSamplePorts, Pick<SampleIntakePorts, 'definitions' | 'hasNewFormats'> {
+export interface BrokerIntakePorts
+  extends OldSamplePorts,
+    Pick<SampleIntakePorts, 'definitions' | 'hasNewFormats' | 'refused'> {
   readonly address: string;
   readonly router: Gatherer;
   readonly shardOf: (host: HostId) => ShardId;
@@ -37,10 +40,14 @@ type Parts = ReturnType<BatchSplit['finish']>;
 
 const { acknowledgeMs, blockIdleMs, proposalsAtOnce } = limits.protocols;
 
-function* partsOf(samples: readonly SampleRecord[], shardOf: BrokerIntakePorts['shardOf']): Work<Parts> {
+function* partsOf(
+  samples: readonly SampleRecord[],
+  deltas: readonly Delta[],
+  shardOf: BrokerIntakePorts['shardOf'],
+): Work<Parts> {
   const split = createBatchSplit(shardOf);
   yield* each(samples, 100, (record) => split.addSamples(record));
-  return split.finish();
+  return split.finish().concat(yield* splitDeltas(deltas, shardOf));
 }
 
 export function createBrokerIntake(ports: BrokerIntakePorts): BrokerIntake {
@@ -49,10 +56,10 @@ export function createBrokerIntake(ports: BrokerIntakePorts): BrokerIntake {
   let beatsDueAt: Millis = Number.NEGATIVE_INFINITY;
 
   /** A large request has time as long as its parts are being acknowledged. Otherwise it could never succeed. */
-  function submit(parts: Parts, signal: AbortSignal, sender?: string): Promise<Refusal> {
+  function submit(parts: Parts, signal: AbortSignal, sender?: string): Promise<RefusedSamples | null> {
     return new Promise((resolve, reject) => {
       const cancels = new Set<() => void>();
-      const refusal = { samples: 0, reason: '' };
+      let refusal: RefusedSamples | null = null;
       const timeOut = () =>
         fail(unavailable(`no quorum has acknowledged the samples within ${acknowledgeMs / 1000} s`));
       let timer = clock.after(acknowledgeMs, timeOut);
@@ -77,8 +84,7 @@ export function createBrokerIntake(ports: BrokerIntakePorts): BrokerIntake {
           cancels.delete(cancel);
           // Whatever the code was, a retry may succeed. Prometheus drops its samples after most other answers.
           if (error !== null) return fail(unavailable(error.message, error.retryAfterMs));
-          refusal.samples += refused?.samples ?? 0;
-          refusal.reason ||= refused?.message ?? '';
+          refusal = addRefused(refusal, refused ?? null);
           if (++stored === parts.length) {
             end();
             return resolve(refusal);
@@ -106,9 +112,9 @@ export function createBrokerIntake(ports: BrokerIntakePorts): BrokerIntake {
     hosts,
     sink: {
       acceptedTimes: () => acceptedTimes(clock, config()),
-      async store(records, signal, sender) {
-        const parts = await runWork(partsOf(records, ports.shardOf), clock, signal);
-        if (parts.length === 0) return { samples: 0, reason: '' };
+      async store(records, deltas, signal, sender) {
+        const parts = await runWork(partsOf(records, deltas, ports.shardOf), clock, signal);
+        if (parts.length === 0) return null;
         return withRoom(ports, records, () => submit(parts, signal, sender));
       },
     },

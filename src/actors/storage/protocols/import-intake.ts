@@ -35,6 +35,8 @@ export function createImportIntake({ history, ...ports }: ImportIntakePorts): Pi
       intake ??= createBrokerIntake({
         ...ports,
         isImport: true,
+        // The caller of an import waits for its answer.
+        refused: undefined,
         random: ports.random.fork('imports'),
         intern: (series) => ports.intern(series.map(asDerived)),
         config: () => ({ ...ports.config(), 'frames.pastMaxMs': Math.min(pastMaxMs, ports.clock.now()) }),

@@ -1,12 +1,13 @@
 // Keeps an import or a backfill from pushing other samples out of the history (history/history-room.ts).
 import type { SampleRecord } from '../../../core/data/model/frame.ts';
 import { fileBytesAtMost, isBackfill } from '../../../core/data/history/old-samples.ts';
+import type { Refused } from '../../../core/data/protocols/refusals.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { type Clock, timeRange } from '../../../streams/time/clock.ts';
 import type { ClusterConfig } from '../../cluster/control/cluster-config.ts';
 import { HistoryBusy, HistoryFull, type HistoryRoom } from '../history/history-room.ts';
 import { acceptedTimes } from '../ingest/batch-check.ts';
-import type { SampleIntake } from './sample-intake.ts';
+import type { SampleIntake, SampleIntakePorts } from './sample-intake.ts';
 
 export interface OldSamplePorts {
   readonly config: () => ClusterConfig;
@@ -35,12 +36,26 @@ export function withRoom<T>(
 
 /** If the history is full, only the old samples of a request are rejected. If they have to wait, the others are stored before the sender is told so. */
 export const refusingBackfill =
-  (intake: SampleIntake, { config, clock }: OldSamplePorts): SampleIntake['write'] =>
-  (request, caller) =>
-    intake.write(request, caller).catch(async (error: unknown) => {
+  (intake: SampleIntake, ports: OldSamplePorts & Pick<SampleIntakePorts, 'refused'>): SampleIntake['write'] =>
+  (request, caller) => {
+    const refusals: Refused[] = [];
+    const refused = (one: Refused) => refusals.push(one);
+    async function withoutOld(error: unknown) {
       if (!(error instanceof HistoryFull || error instanceof HistoryBusy)) throw error;
-      const times = acceptedTimes(clock, { ...config(), 'frames.pastMaxMs': pastMaxMs });
-      const response = await intake.write(request, caller, times);
+      refusals.length = 0;
+      const times = acceptedTimes(ports.clock, { ...ports.config(), 'frames.pastMaxMs': pastMaxMs });
+      const why = (one: Refused) =>
+        one.cause === 'too-old' ? { ...one, reason: `of a backfill: ${error.message}` } : one;
+      // A sender that is told to wait sends all again, so nothing is lost yet.
+      const response = await intake.write(request, caller, {
+        times,
+        refused: (one) => error instanceof HistoryFull && refused(why(one)),
+      });
       if (error instanceof HistoryBusy) throw error;
       return { ...response, reason: error.message };
-    });
+    }
+    return intake
+      .write(request, caller, { refused })
+      .catch(withoutOld)
+      .finally(() => refusals.forEach((one) => ports.refused?.(one)));
+  };

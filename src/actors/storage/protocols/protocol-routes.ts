@@ -24,28 +24,42 @@ export function protocolRoutes(intake: Pick<SampleIntake, 'write'>): Route[] {
       { format, body: body instanceof Uint8Array ? body : null },
       { hosts: caller?.hosts ?? [], signal, connection },
     );
+  /** The broker counts the request for its alert, and answers with the same error. */
+  const noteUnreadable =
+    (format: vedette.v1.WriteFormat): NonNullable<Route['unreadable']> =>
+    ({ message }) =>
+      void intake.write({ format, unreadable: message }, {}).catch(() => {});
+  const remoteWrite = route('POST /prometheus/api/v1/write', async (request) => {
+    // After these two errors, a sender may try another format, as vmagent does. So they raise no alert.
+    const wrongEncoding = encodingError(request.headers, 'snappy');
+    if (wrongEncoding !== null) throw wrongEncoding;
+    const answer = await write(remoteWriteFormat(request.headers), request);
+    // A sender of version 2.0 takes an answer without these for one from a receiver that has not understood it.
+    const headers = {
+      'X-Prometheus-Remote-Write-Samples-Written': String(answer.stored ?? 0),
+      'X-Prometheus-Remote-Write-Histograms-Written': String(answer.histograms ?? 0),
+      // Prometheus logs an error for each request whose exemplars are not confirmed.
+      'X-Prometheus-Remote-Write-Exemplars-Written': String(answer.exemplars ?? 0),
+    };
+    if (!answer.rejected) return reply({ status: 200, headers, body: {} });
+    // The sender does not repeat a request after this error. It logs the message.
+    return reply({
+      status: 400,
+      headers,
+      body: { error: errorJson(invalidArgument('timeseries', problemOf(answer))) },
+    });
+  });
   return [
-    route('POST /prometheus/api/v1/write', async (request) => {
-      checkEncoding(request.headers, 'snappy');
-      const answer = await write(remoteWriteFormat(request.headers), request);
-      // A sender of version 2.0 takes an answer without these for one from a receiver that has not understood it.
-      const headers = {
-        'X-Prometheus-Remote-Write-Samples-Written': String(answer.stored ?? 0),
-        'X-Prometheus-Remote-Write-Histograms-Written': String(answer.histograms ?? 0),
-        'X-Prometheus-Remote-Write-Exemplars-Written': '0',
-      };
-      if (!answer.rejected) return reply({ status: 200, headers, body: {} });
-      // The sender does not repeat a request after this error. It logs the message.
-      return reply({
-        status: 400,
-        headers,
-        body: { error: errorJson(invalidArgument('timeseries', problemOf(answer))) },
-      });
-    }),
+    { ...remoteWrite, unreadable: noteUnreadable(WriteFormat.REMOTE_WRITE_1) },
     {
+      unreadable: noteUnreadable(WriteFormat.OTLP_PROTOBUF),
       ...route('POST /otlp/v1/metrics', async (request) => {
         const { headers } = request;
-        checkEncoding(headers, 'gzip');
+        const wrongEncoding = encodingError(headers, 'gzip');
+        if (wrongEncoding !== null) {
+          noteUnreadable(WriteFormat.OTLP_PROTOBUF)(wrongEncoding);
+          throw wrongEncoding;
+        }
         const format = isJson(headers) ? WriteFormat.OTLP_JSON : WriteFormat.OTLP_PROTOBUF;
         const answer = otlpAnswer(await write(format, request));
         if (isJson(headers)) return ExportMetricsServiceResponse.toObject(answer);
@@ -76,10 +90,10 @@ const unsupported = (field: string, message: string): VedetteError =>
   new VedetteError('UNIMPLEMENTED', message, { field });
 
 /** The server has already undone gzip. */
-function checkEncoding(headers: HttpRequest['headers'], usual: 'snappy' | 'gzip'): void {
+function encodingError(headers: HttpRequest['headers'], usual: 'snappy' | 'gzip'): VedetteError | null {
   const encoding = String(headers['content-encoding'] ?? '');
-  if (['', 'identity', 'gzip', usual].includes(encoding.toLowerCase())) return;
-  throw unsupported('Content-Encoding', `Content-Encoding is ${JSON.stringify(encoding)}; use ${usual}`);
+  if (['', 'identity', 'gzip', usual].includes(encoding.toLowerCase())) return null;
+  return unsupported('Content-Encoding', `Content-Encoding is ${JSON.stringify(encoding)}; use ${usual}`);
 }
 
 function remoteWriteFormat(headers: HttpRequest['headers']): vedette.v1.WriteFormat {

@@ -9,8 +9,10 @@ import type { SampleRecord } from '../../../core/data/model/frame.ts';
 import type { HostId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { vedette } from '../../../core/data/proto/proto.ts';
-import { reportFromOtlp } from '../../../core/data/protocols/otlp-metrics.ts';
+import type { Delta } from '../../../core/data/protocols/otlp-deltas.ts';
+import { readOtlpMetrics } from '../../../core/data/protocols/otlp-metrics.ts';
 import { decodeOtlp, measureOtlp } from '../../../core/data/protocols/otlp-request.ts';
+import type { Refused } from '../../../core/data/protocols/refusals.ts';
 import { readRemoteWrite } from '../../../core/data/protocols/remote-write.ts';
 import type { ReportedSeries } from '../../../core/data/protocols/reported-series.ts';
 import type { ReportingHosts } from '../../../core/data/protocols/reporting-hosts.ts';
@@ -31,9 +33,10 @@ import { hostCheck } from '../../cluster/access/tokens.ts';
 import { TOKEN_HOST_LENGTH_MAX, TOKEN_HOSTS_MAX } from '../../base/api/caller.ts';
 import type { CallContext } from '../../base/api/monitor-service.ts';
 import { uncompressSnappy } from '../../base/stores/snappy.ts';
+import type { RefusedSamples } from '../../cluster/shard/row-proposal.ts';
 
 /** The samples of a request that were not stored. */
-export interface Refusal {
+interface Refusal {
   readonly samples: number;
   /** The reason for the first of them; '' if there is none. */
   readonly reason: string;
@@ -47,7 +50,12 @@ export interface SampleSink {
    * @param sender names the connection that they came from.
    * @throws VedetteError UNAVAILABLE, or the reason of `signal`.
    */
-  store(records: readonly SampleRecord[], signal: AbortSignal, sender?: string): Promise<Refusal>;
+  store(
+    records: readonly SampleRecord[],
+    deltas: readonly Delta[],
+    signal: AbortSignal,
+    sender?: string,
+  ): Promise<RefusedSamples | null>;
 }
 
 /** Both methods throw VedetteError UNAVAILABLE if the brokers take too long, or too many samples are waiting. Trying again is harmless. */
@@ -56,8 +64,8 @@ export interface SampleIntake {
   write(
     request: vedette.v1.IWriteRequest,
     caller: Pick<CallContext, 'hosts' | 'signal' | 'connection'>,
-    /** Replaces those of the sink. */
-    times?: AcceptedTimes,
+    /** These replace the times of the sink, and the listener of the ports. */
+    own?: Pick<Request, 'times' | 'refused'>,
   ): Promise<vedette.v1.IWriteResponse>;
   /** Stores the results of recording rules. They do not show that their hosts are alive. */
   storeComputed(series: readonly ReportedSeries[]): Promise<Refusal>;
@@ -79,11 +87,15 @@ export interface SampleIntakePorts {
   readonly heapBytes?: number | undefined;
   /** False while older brokers are in the cluster, or may come back. */
   readonly hasNewFormats?: () => boolean;
+  readonly isImport?: boolean;
+  /** Is told what is lost for good: not a request that fails with UNAVAILABLE, because its sender tries again. */
+  readonly refused?: ((refused: Refused) => void) | undefined;
 }
 
 interface Taken extends Refusal {
   readonly stored: number;
   readonly histograms: number;
+  readonly exemplars: number;
   readonly warning: string;
 }
 
@@ -98,6 +110,7 @@ interface Request {
   readonly signal?: AbortSignal | undefined;
   readonly sender?: string | undefined;
   readonly times?: AcceptedTimes | undefined;
+  readonly refused?: SampleIntakePorts['refused'];
 }
 
 const { REMOTE_WRITE_1, REMOTE_WRITE_2, OTLP_PROTOBUF, OTLP_JSON } = vedette.v1.WriteFormat;
@@ -110,7 +123,7 @@ const needsNewFormats = (what: string): string => needsFormat('release-0.7', 'bo
 const oneAtATime = () => createQueryQueue({ atOnce: 1, waitingMax: Number.POSITIVE_INFINITY });
 
 export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
-  const { sink, hosts, intern, clock, random, heapBytes = Number.POSITIVE_INFINITY } = ports;
+  const { sink, hosts, intern, clock, random, isImport, heapBytes = Number.POSITIVE_INFINITY } = ports;
   const newBytesMax = Math.floor(heapShare * heapBytes);
   const blocks = new SeriesBlocks(
     random.integer(0, 0xffff_ffff),
@@ -157,21 +170,13 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
     try {
       const times = request.times ?? sink.acceptedTimes();
       const heldFormat = ports.hasNewFormats?.() === false ? needsNewFormats : undefined;
-      const batch = new SampleBatch({ blocks, times, checkHost: request.checkHost, newBytesMax, heldFormat });
+      const batch = new SampleBatch({ blocks, times, checkHost: request.checkHost, newBytesMax, heldFormat, isImport });
       const records = await readInTurn(request, batch, own.signal);
       counted = batch.accepted + batch.parts;
       waiting.samples += counted;
-      const { rejected, reason } = batch;
-      const refused = await sink.store(records, own.signal, request.sender);
-      // The shards do not say which samples they have refused, so these count against the histograms last.
-      const stored = batch.accepted - refused.samples;
-      return {
-        stored: Math.max(0, stored),
-        histograms: batch.histograms + Math.min(0, stored),
-        warning: batch.warning,
-        samples: rejected + refused.samples,
-        reason: reason || refused.reason,
-      };
+      const taken = takenOf(batch, await sink.store(records, batch.deltas, own.signal, request.sender));
+      for (const refused of batch.refusals.all) request.refused?.(refused);
+      return taken;
     } finally {
       stopListening();
       open.delete(own);
@@ -182,25 +187,20 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
 
   return {
     known: blocks,
-    async write({ format, body, moreBodies, hosts: allowed, noHeartbeats }, caller, times) {
-      const checks = [hostCheck(caller.hosts ?? []), hostCheck(checkedPatterns(allowed ?? []))];
-      const taken = await take({
-        ...readerOf(format ?? REMOTE_WRITE_1, body ?? new Uint8Array(0), moreBodies ?? []),
-        checkHost: (host) => checks.forEach((check) => check(host)),
-        showsLife: noHeartbeats !== true,
-        signal: caller.signal,
-        sender: caller.connection,
-        times,
-      });
-      const storesHistograms = ports.hasNewFormats?.() !== false;
-      return { storesHistograms, ...responseOf(taken), ...(Boolean(moreBodies?.length) && { hasReadMore: true }) };
+    async write(request, caller, own) {
+      const response = await write(take, request, caller, { refused: ports.refused, ...own });
+      return { storesHistograms: ports.hasNewFormats?.() !== false, ...response };
     },
     storeComputed: (series) =>
       take({
         bytes: 0,
-        read: (batch) => batch.addReport({ series, rejected: 0, reason: '' }),
+        read: (batch) => batch.addSeries(series),
         checkHost() {},
         showsLife: false,
+        refused({ cause, count, reason }) {
+          const named = `in the results of a recording rule or a check: ${reason}`;
+          ports.refused?.({ cause: cause === 'series-limit' ? cause : 'computed', count, reason: named });
+        },
       }),
     stop() {
       sweeps.cancel();
@@ -209,8 +209,58 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
   };
 }
 
-function responseOf({ stored, histograms, samples, reason, warning }: Taken): vedette.v1.IWriteResponse {
-  return { stored, rejected: samples, reason, ...(histograms > 0 && { histograms }), ...(warning && { warning }) };
+/** Adds what the leaders have refused to the refusals of the batch. */
+function takenOf(batch: SampleBatch, refused: RefusedSamples | null): Taken {
+  const { refusals, exemplars, warning } = batch;
+  const { samples = 0, histograms = 0, message = '', isLate } = refused ?? {};
+  refusals.add(isLate === true ? 'too-old' : 'series-limit', samples, message);
+  return {
+    stored: batch.accepted - (samples - histograms),
+    histograms: batch.histograms - histograms,
+    exemplars,
+    warning,
+    samples: refusals.count,
+    reason: refusals.reason,
+  };
+}
+
+/** After these errors, a sender drops its request. */
+const FINAL_CODES = new Set(['INVALID_ARGUMENT', 'RESOURCE_EXHAUSTED', 'PERMISSION_DENIED']);
+
+async function write(
+  take: (request: Request) => Promise<Taken>,
+  { format, body, moreBodies, hosts: allowed, noHeartbeats, unreadable }: vedette.v1.IWriteRequest,
+  caller: Parameters<SampleIntake['write']>[1],
+  own: Pick<Request, 'times' | 'refused'>,
+): Promise<vedette.v1.IWriteResponse> {
+  const way = format === OTLP_JSON || format === OTLP_PROTOBUF ? 'OTLP' : 'remote write or a scrape';
+  const refused = (one: Refused) => own.refused?.({ ...one, reason: `of ${way}: ${one.reason}` });
+  try {
+    if (unreadable) throw invalidArgument('body', unreadable);
+    const checks = [hostCheck(caller.hosts ?? []), hostCheck(checkedPatterns(allowed ?? []))];
+    const { stored, samples, reason, histograms, exemplars, warning } = await take({
+      ...readerOf(format ?? REMOTE_WRITE_1, body ?? new Uint8Array(0), moreBodies ?? []),
+      checkHost: (host) => checks.forEach((check) => check(host)),
+      showsLife: noHeartbeats !== true,
+      signal: caller.signal,
+      sender: caller.connection,
+      times: own.times,
+      refused,
+    });
+    return {
+      stored,
+      rejected: samples,
+      reason,
+      ...(histograms > 0 && { histograms }),
+      ...(exemplars > 0 && { exemplars }),
+      ...(warning && { warning }),
+      ...(Boolean(moreBodies?.length) && { hasReadMore: true }),
+    };
+  } catch (error) {
+    if (error instanceof VedetteError && FINAL_CODES.has(error.code))
+      refused({ cause: 'request', count: 1, reason: error.message });
+    throw error;
+  }
 }
 
 function checkedPatterns(hosts: readonly string[]): readonly string[] {
@@ -281,5 +331,5 @@ function* readCompressed(body: Uint8Array, version: 1 | 2, batch: SampleBatch): 
 
 function* readOtlp(body: Uint8Array, isJson: boolean, batch: SampleBatch): Work<void> {
   const resourceMetrics = yield* decodeOtlp(body, isJson);
-  yield* batch.addReport(yield* reportFromOtlp({ resourceMetrics }, batch));
+  yield* readOtlpMetrics({ resourceMetrics }, batch);
 }

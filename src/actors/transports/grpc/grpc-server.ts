@@ -14,6 +14,7 @@ import {
   type ServerWritableStream,
   type sendUnaryData,
   setLogVerbosity,
+  status,
   type UntypedServiceImplementation,
 } from '@grpc/grpc-js';
 import { ReplaySubject, Subject } from 'rxjs';
@@ -105,7 +106,7 @@ export async function startGrpcServer({
     // The server pings its clients, and closes the connections of those that do not answer.
     'grpc.keepalive_time_ms': 30_000,
     'grpc.keepalive_timeout_ms': limits.transport.pingTimeoutMs,
-    interceptors: [callBoundaries, sizeChecks, accessChecks(gate)],
+    interceptors: [callBoundaries, sizeChecks, accessChecks(gate), unreadableSamples(service)],
   });
   const addService: Server['addService'] = (definition, handlers) =>
     server.addService(definition, withBoundaries(handlers));
@@ -212,6 +213,45 @@ const accessChecks =
     };
     return call as ServerInterceptingCall;
   };
+
+/** grpc-js itself refuses a message that is too large, or that it cannot unpack. If that had samples, the broker must raise its alert. */
+const unreadableSamples =
+  (service: MonitorService): ServerInterceptor =>
+  ({ path }, call) => {
+    const isOtlp = path.endsWith('.MetricsService/Export');
+    if (!isOtlp && !path.endsWith('.MonitorService/Write')) return call as ServerInterceptingCall;
+    const start = call.start.bind(call);
+    const sendStatus = call.sendStatus.bind(call);
+    let isAwaited = false;
+    call.start = (listener) => {
+      const admitted = listener.onReceiveMetadata.bind(listener);
+      const receive = listener.onReceiveMessage.bind(listener);
+      listener.onReceiveMetadata = (metadata) => {
+        isAwaited = true;
+        admitted(metadata);
+      };
+      listener.onReceiveMessage = (message: unknown) => {
+        isAwaited = false;
+        receive(message);
+      };
+      start(listener);
+    };
+    call.sendStatus = (sent) => {
+      if (isAwaited && UNREADABLE_CODES.has(sent.code)) {
+        const format = isOtlp ? vedette.v1.WriteFormat.OTLP_PROTOBUF : vedette.v1.WriteFormat.REMOTE_WRITE_1;
+        service.write({ format, unreadable: sent.details }, { forwarded: false, remoteAddress: '' }).catch(() => {});
+      }
+      sendStatus(sent);
+    };
+    return call as ServerInterceptingCall;
+  };
+
+const UNREADABLE_CODES = new Set([
+  status.RESOURCE_EXHAUSTED,
+  status.UNIMPLEMENTED,
+  status.INTERNAL,
+  status.INVALID_ARGUMENT,
+]);
 
 function headersOf(metadata: Metadata): Headers {
   const valueOf = (name: string) => metadata.get(name)[0]?.toString();

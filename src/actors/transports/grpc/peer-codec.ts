@@ -6,6 +6,7 @@ import { agentsFromProto, agentsToProto } from '../../../core/data/model/host-co
 import { type BrokerId, type ClusterId, groupFromNumber, groupNumber, type HostId } from '../../../core/base/ids.ts';
 import type { vedette } from '../../../core/data/proto/proto.ts';
 import { listFromProto, listToProto } from '../../../core/data/model/host-service.ts';
+import { refusedFromProto } from '../../../core/data/protocols/refusals.ts';
 import type { RaftMessage, TermRun } from '../../../machines/raft/messages.ts';
 import type { HostHeartbeat, CarriedEntry, PeerMessage, RaftEnvelope } from '../../../streams/envelope.ts';
 import { decodeLeads, encodeLeads } from './leads-codec.ts';
@@ -50,7 +51,7 @@ export function encodePeerMessage(message: PeerMessage): Frame {
             }),
           ),
           relay: message.relay,
-          load: message.load ?? null,
+          load: message.load ? { ...message.load, refusals: [...(message.load.refusals ?? [])] } : null,
         },
       };
     case 'duplicates':
@@ -145,6 +146,7 @@ export function decodePeerMessage(
           countedMs: load.countedMs ?? 0,
           storageProblem: load.storageProblem ?? '',
           ...(load.historyGaps && { historyGaps: gapsFrom(load.historyGaps) }),
+          ...(load.refusals?.length ? { refusals: load.refusals.map(refusedFromProto) } : {}),
         },
       }),
     };

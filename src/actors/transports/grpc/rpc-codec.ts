@@ -86,9 +86,13 @@ function decodeResponse(response: vedette.v1.IPeerResponse): ResponseMessage {
 }
 
 function decodeOutcome(response: vedette.v1.IPeerResponse): RpcOutcome {
-  const { code, message, leader, field } = response;
+  const { code, message, leader, field, histograms, isLate } = response;
   const outcome = OUTCOMES[response.outcome ?? 0] ?? 'unknown';
-  if (outcome === 'done') return { outcome, value: resultFromProto(response) };
+  if (outcome === 'done')
+    return {
+      outcome,
+      value: { ...resultFromProto(response), ...(histograms ? { histograms } : {}), ...(isLate && { isLate }) },
+    };
   if (outcome === 'unknown') return { outcome, message: message ?? '' };
   return notDone((code || 'UNAVAILABLE') as ErrorCode, message ?? '', (leader || null) as BrokerId | null, field ?? '');
 }

@@ -9,7 +9,7 @@ import { parseRequestJson } from '../../../core/base/text/request-json.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { sizeText } from '../../../core/base/text/units.ts';
 import { callerLeft } from '../../../streams/run-work.ts';
-import type { BodyKind } from '../../base/api/http-route.ts';
+import type { BodyKind, Route } from '../../base/api/http-route.ts';
 import { unzipInTurn } from './unzip-turns.ts';
 
 const BODY_BYTES_MAX = 1024 * 1024;
@@ -27,10 +27,15 @@ export function checkEscapes(fields: string, what: 'query' | 'body'): void {
 }
 
 /** A caller that leaves in the middle of its body is no bug. */
-export const readBody = (request: IncomingMessage, kind: BodyKind): Promise<unknown> =>
-  parseBody(request, kind).catch((error: unknown) =>
-    Promise.reject(request.readableAborted && !(error instanceof VedetteError) ? callerLeft() : error),
-  );
+export const readBody = (
+  request: IncomingMessage,
+  kind: BodyKind,
+  unreadable?: Route['unreadable'],
+): Promise<unknown> =>
+  parseBody(request, kind).catch((error: unknown) => {
+    if (error instanceof VedetteError && error.field === 'body') unreadable?.(error);
+    throw request.readableAborted && !(error instanceof VedetteError) ? callerLeft() : error;
+  });
 
 async function parseBody(request: IncomingMessage, kind: BodyKind): Promise<unknown> {
   if (kind === 'text') return readText(request);

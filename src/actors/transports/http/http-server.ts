@@ -116,7 +116,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   }
 
   async function callRoute(
-    { access, method, body: kind = 'json', handle: answerTo }: Route,
+    { access, method, body: kind = 'json', handle: answerTo, unreadable }: Route,
     params: HttpRequest['params'],
     url: URL,
     request: IncomingMessage,
@@ -127,7 +127,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
     const { signal } = left;
     response.once('close', () => response.writableEnded || left.abort(callerLeft()));
     const caller = await gate.admit(access, callOf(request));
-    const body = await readBody(request, kind);
+    const body = await readBody(request, kind, unreadable);
     // Check again, because a caller can hold back the body until long after its token was revoked.
     if (method !== 'GET') await gate.admit(access, callOf(request));
     const answered = answerTo({ params, query: url.searchParams, caller, body, signal, ...wayOf(request, basePath) });

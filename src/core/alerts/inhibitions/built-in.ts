@@ -7,7 +7,8 @@ import { limits } from '../../base/limits.ts';
 import { CONFIG_ERROR } from '../../host/scrape-targets/config-series.ts';
 import { alertKey, hostOrSubject } from '../alert-log.ts';
 import { type ObjectLabels, objectLabels } from '../causes/alert-object.ts';
-import { JOB_SILENT_METRIC, TARGET_DOWN_METRIC } from '../rules/built-in.ts';
+import { OVER_LIMIT_METRIC, REFUSING_METRIC, refusalSubject } from '../rules/broker-rules.ts';
+import { JOB_SILENT_METRIC, RULE_FAILING_METRIC, TARGET_DOWN_METRIC } from '../rules/built-in.ts';
 import { isServiceDown } from '../rules/meaning.ts';
 import { isAboutScrape, replacementOf } from '../rules/replacement.ts';
 import type { Rule } from '../rules/rule.ts';
@@ -96,6 +97,17 @@ export function repeatsDown(alert: Timed, cause: Timed, ruleOf: RuleOf): boolean
 
 const scrapeProblem: Side = ({ rule: name, labels }, rule) =>
   rule?.metric === CONFIG_ERROR && labels['error'] ? [`${name} ${labels['error']}`] : [];
+
+/** These alerts name the host or the rule whose samples are refused, once that has lasted. */
+const LASTING_REFUSALS: ReadonlyMap<string | undefined, string> = new Map([
+  ['vedette.host.rejected', refusalSubject('rows')],
+  [RULE_FAILING_METRIC, refusalSubject('computed')],
+]);
+const isOfLastingKind = ({ subject }: Timed): boolean => [...LASTING_REFUSALS.values()].includes(subject);
+
+/** The agents of all releases repeat a broker's refusal with these words (actors/agent/watch/scrape/scrape-sender.ts). */
+const repeatsRefusal = ({ labels }: Timed): boolean =>
+  (labels['reason'] ?? labels['error'] ?? '').includes(' were sent, but the broker refused ');
 
 export const swarmServiceOf = ({ labels }: Timed): string => findLabel(labels, SWARM_SERVICE) ?? '';
 const swarmService: Side = (alert, rule) => (rule?.isBuiltIn && swarmServiceOf(alert) ? [swarmServiceOf(alert)] : []);
@@ -339,6 +351,31 @@ export const BUILT_IN_ROWS: Readonly<Record<string, BuiltInRow>> = {
     fits: goesFirst,
     // The agents report it some seconds apart. The first alert waits for the others, so that its message needs no update.
     waitMs: () => inhibitions.wait.scrapeMs,
+  },
+  'refused-scrape': {
+    shown: words(
+      'samples-refused or too-many-series',
+      'the alerts of agents whose scrapes are refused',
+      [],
+      'These are samples-dropped and scrape-config-failing.',
+    ),
+    source: (alert, rule) =>
+      rule?.metric === OVER_LIMIT_METRIC || (rule?.metric === REFUSING_METRIC && !isOfLastingKind(alert))
+        ? ['refused']
+        : [],
+    target: (alert, rule) => (rule?.isBuiltIn && repeatsRefusal(alert) ? ['refused'] : []),
+  },
+  'lasting-refusal': {
+    shown: words(
+      'rows-rejected or rule-failing',
+      'samples-refused about rows or about recording rules',
+      [],
+      'They name the host or the rule.',
+    ),
+    source: (_, rule) => [LASTING_REFUSALS.get(rule?.metric) ?? []].flat(),
+    target: (alert, rule) => (rule?.metric === REFUSING_METRIC && isOfLastingKind(alert) ? [alert.subject] : []),
+    graceMs: () => limits.protocols.refusedForMs + backOnlineMs.metric,
+    waitMs: () => inhibitions.wait.refusalMs,
   },
   'same-swarm-service': {
     shown: words(

@@ -1,5 +1,6 @@
 // The built-in rules about the brokers and their work: the cluster, its storage, its rules and its receivers.
 import { MINUTE_MS } from '../../base/text/units.ts';
+import type { Cause } from '../../data/protocols/refusals.ts';
 import { type Entries, type Entry, isTrue } from './things/entry.ts';
 
 /** Selects the hosts under which the brokers report their own metrics (core/data/model/own-hosts.ts). */
@@ -8,6 +9,11 @@ const ofAllBrokers = (metric: string): Entry => ({ ...ofEachBroker(metric), toge
 const SURGE = { window: '1h', threshold: 3, recover: 1.5 };
 
 export const OVERLOAD_RULE = 'brokers-overloaded';
+export const OVER_LIMIT_METRIC = 'vedette_refused_samples_total';
+export const REFUSING_METRIC = 'vedette.cluster.refusing';
+
+/** A subject that has the form of a label belongs to no host. */
+export const refusalSubject = (cause: Cause): string => `cause=${cause}`;
 
 export const BROKER_RULES: Entries = {
   'broker-down': {
@@ -187,13 +193,21 @@ export const BROKER_RULES: Entries = {
     message: 'Redis uses {value} of its memory',
     why: 'When it is full, Redis refuses rows or removes keys. Raise maxmemory, or keep rows for a shorter time.',
   },
+  'samples-refused': {
+    ...isTrue(REFUSING_METRIC),
+    words: 'A broker has refused samples, or a whole request, within 10 min',
+    message: 'The brokers have refused {reason}',
+    resolved: 'The brokers have refused no more of these samples for 10 minutes',
+    why: 'These samples are lost, so charts have gaps, and alerts about them cannot fire. Their sender was told the same reason.',
+  },
   'too-many-series': {
-    ...ofAllBrokers('vedette_refused_samples_total'),
+    ...ofAllBrokers(OVER_LIMIT_METRIC),
     fn: 'rate',
     window: '5m',
     threshold: 0,
     words: 'A broker refuses samples because of a limit on series',
     message: 'The brokers refuse samples of new series',
+    messageWithReason: 'The brokers have refused {reason}',
     why: 'A host or a broker is at its limit of active series. /prometheus/api/v1/status/tsdb shows what has the most. Send fewer, or raise series.perHostMax or series.perBrokerMax.',
   },
   'history-fills-disk': {

@@ -38,6 +38,7 @@ export const BUILT_IN_METRICS = [
   'vedette.cluster.overloaded_brokers',
   'vedette.cluster.rows_change',
   'vedette.cluster.queries_change',
+  'vedette.cluster.refusing',
   'vedette.cluster.unwatched',
   'vedette.dashboard.down',
   'vedette.dashboard.certificate_failing',

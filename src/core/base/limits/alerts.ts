@@ -66,6 +66,8 @@ export const alerts = {
       hangMs: 12_000,
       victimMs: 8_000,
       queueMs: 30_000,
+      /** Refused rows, and refused results of a rule, wait for the alert that names the host or the rule. */
+      refusalMs: 75_000,
     },
     /** An alert that began up to `togetherMs` before an outage of its host is part of it. A failure that a site may feel waits for the site's alert to begin, until `siteMs` after its own beginning. */
     symptoms: { togetherMs: 2 * 60_000, siteMs: 33_000 },

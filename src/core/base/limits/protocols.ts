@@ -63,6 +63,28 @@ export const protocols = {
   forwardBytesPerMs: 200,
   /** Its call to a broker ends after this time. Prometheus gives up after half of it. */
   forwardDeadlineMs: 60_000,
+  /** The alert about refused samples ends when there were none with its cause for this time. It has this many characters of their reason. */
+  refusedForMs: 10 * 60_000,
+  reasonLengthMax: 600,
+} as const;
+
+/** The deltas of OTLP, which the leader of a shard adds up. */
+export const deltas = {
+  /** A delta without a start, or with a longer span than `spanMaxMs`, counts as the growth of its last `unknownSpanMs`. */
+  spanMaxMs: 5 * 60_000,
+  unknownSpanMs: 1_000,
+  /** A series whose last sample is more than this before the start of a delta gets a sample at that start. */
+  pauseMs: 1_000,
+  /** The used buckets in the total of an exponential histogram. Beyond them, its scale is lowered. SDKs keep 160 by default. */
+  bucketsMax: 640,
+  /** The later samples that one late delta may raise, and the size of its record with the labels. Otherwise it is refused. */
+  raisedSamplesMax: 20_000,
+  recordBytesMax: 720 * KIB,
+  /** The leader remembers who sent the deltas of a series for this time, and for this many. It recognizes older repeats by their values. */
+  fingerprintMs: 60_000,
+  fingerprintsMax: 1_024,
+  /** The work for one entry, in samples. */
+  samplesAtOnce: 50_000,
 } as const;
 
 /** Rows sent to another system by remote write. */

@@ -18,6 +18,7 @@ export const PART_LABEL = '__histogram__';
 export const COUNT_PART = 'count';
 /** The only part that is no measurement. */
 export const SHAPE_PART = 'shape';
+export const SUM_PART = 'sum';
 
 /** The names of the parts, and the value of each. */
 export interface Parts {
@@ -41,7 +42,7 @@ const SCHEMAS = 128;
 
 export function splitHistogram(histogram: NativeHistogram): Parts {
   const { schema, positive, negative, bounds } = histogram;
-  const names = [SHAPE_PART, COUNT_PART, 'sum'];
+  const names = [SHAPE_PART, COUNT_PART, SUM_PART];
   const values = [0, histogram.count, histogram.sum];
   function add(name: string, value: number): void {
     names.push(name);

@@ -3,10 +3,12 @@
 //   labels        the attributes of the data point, and the labels of its resource (otlp-resources.ts)
 //   histogram     request.duration, in seconds ─▶ request_duration_seconds_bucket{le=…}, …_sum and …_count, as in Prometheus
 //   exponential   request_duration_seconds, as a native histogram
+//   delta         the same series; the leader of their shard adds it up (otlp-deltas.ts)
 //   target_info   1, with the attributes of the resource
 import type { SeriesDefinition, SeriesKind } from '../model/frame.ts';
 import { problemWithInstance } from '../model/label-check.ts';
 import { problemWithSeries } from '../model/series-check.ts';
+import { hash32 } from '../../base/hash.ts';
 import type { HostId, Millis } from '../../base/ids.ts';
 import { hostIdFrom } from '../../base/instances.ts';
 import { limits } from '../../base/limits.ts';
@@ -17,9 +19,10 @@ import { STALE } from '../series/sample-record.ts';
 import type { Work } from '../../base/work.ts';
 import type { Buckets, NativeHistogram } from '../histograms/native-histogram.ts';
 import { checkedHistogram } from './histogram-message.ts';
+import { type Delta, usableStart } from './otlp-deltas.ts';
 import { type Attributes, attributesOf, type Resource, resourcesOf, unitsOf } from './otlp-resources.ts';
 import { scopeLabelsOf } from './otlp-scopes.ts';
-import { type Report, ReportDraft, type ReportedSeries } from './reported-series.ts';
+import type { ReportedSeries } from './reported-series.ts';
 import { sourceOf } from '../host-figures/sources.ts';
 import { checkLabelBytes, type SampleBatch } from './sample-batch.ts';
 
@@ -32,6 +35,7 @@ type Named = Omit<SeriesDefinition, 'labels'>;
 
 interface DataPoint {
   readonly attributes?: Attributes;
+  readonly startTimeUnixNano?: number | null;
   readonly timeUnixNano?: number | null;
   readonly flags?: number | null;
 }
@@ -52,59 +56,53 @@ const INFO_EVERY_MS = 60_000;
 
 const isStale = ({ flags }: DataPoint): boolean => ((flags ?? 0) & NO_RECORDED_VALUE) !== 0;
 
-/** Each series has a copy of its resource's labels, so those of a whole request must not pile up. */
-const SERIES_AT_ONCE = 1_000;
 /** A label costs as much as this many more characters. */
 const LABEL_BYTES = 8;
 
 const measuresMachine = ({ metrics }: Resource): boolean =>
   metrics.some(({ name }) => name?.startsWith('system.') && sourceOf(`${name.replaceAll('.', '_')}_`) !== null);
 
-/** The series of a request, on their way to a batch. */
-class OtlpDraft extends ReportDraft {
+/** What the resources of a request share. */
+interface Target {
+  readonly batch: OtlpBatch;
   /** Includes the labels of rejected points. */
-  labelBytes = 0;
-  batch: SampleBatch | undefined;
-
-  *passOn(): Work<void> {
-    if (this.batch !== undefined && this.series.length >= SERIES_AT_ONCE) yield* this.batch.addReport(this.finish());
-  }
+  labelBytes: number;
 }
 
-/** `rejected` counts data points. @param batch gets the series in parts. Only the last part is returned then. */
-export function* reportFromOtlp(
-  { resourceMetrics }: Pick<Metrics, 'resourceMetrics'>,
-  batch?: SampleBatch,
-): Work<Report> {
-  const draft = new OtlpDraft();
-  draft.batch = batch;
+type OtlpBatch = Pick<SampleBatch, 'addSeries' | 'addDelta' | 'refusals' | 'warning'>;
+
+/** The refusals count data points. */
+export function* readOtlpMetrics({ resourceMetrics }: Pick<Metrics, 'resourceMetrics'>, batch: OtlpBatch): Work<void> {
+  const target = { batch, labelBytes: 0 };
   const scopeLabels = yield* scopeLabelsOf(resourceMetrics);
   for (const resource of yield* resourcesOf(resourceMetrics)) {
-    const reader = new ResourceReader(draft, resource, scopeLabels);
+    const reader = new ResourceReader(target, resource, scopeLabels);
     for (const metric of resource.metrics) yield* reader.read(metric);
-    reader.addInfo();
-    if (batch !== undefined && !('host.name' in resource.info) && measuresMachine(resource))
+    yield* reader.addInfo();
+    if (!('host.name' in resource.info) && measuresMachine(resource))
       batch.warning ||= `the metrics of a machine have no host.name, so they are stored under the instance ${JSON.stringify(resource.instance)}, and get no card and no alerts of a host. Add the processor resourcedetection to the Collector, with the detector system`;
     yield unitsOf(resource.info);
   }
-  return draft.finish();
 }
 
 class ResourceReader {
-  readonly #draft: OtlpDraft;
+  readonly #target: Target;
   readonly #resource: Resource;
   readonly #scopeLabels: ReadonlyMap<DataPoint, Labels>;
   readonly #host: HostId;
   readonly #problem: string;
+  /** Processes that share their series may differ in the attributes that are no labels. */
+  readonly #sender: number;
   /** The time of the first point in each interval of `INFO_EVERY_MS`. */
   readonly #infoTimes = new Map<number, Millis>();
 
-  constructor(draft: OtlpDraft, resource: Resource, scopeLabels: ReadonlyMap<DataPoint, Labels>) {
-    this.#draft = draft;
+  constructor(target: Target, resource: Resource, scopeLabels: ReadonlyMap<DataPoint, Labels>) {
+    this.#target = target;
     this.#resource = resource;
     this.#scopeLabels = scopeLabels;
     this.#host = hostIdFrom(resource.instance);
     this.#problem = problemWithInstance(resource.instance);
+    this.#sender = hash32(JSON.stringify(resource.info));
   }
 
   *read(metric: Metric): Work<void> {
@@ -113,25 +111,28 @@ class ResourceReader {
     const summed = sum ?? histogram ?? exponentialHistogram;
     if ((name?.length ?? 0) + (metric.unit?.length ?? 0) > 2 * limits.frames.labelValueMax) {
       const points = (gauge ?? summed ?? summary)?.dataPoints?.length ?? 0;
-      return this.#draft.reject(points, `the name or the unit of the metric ${name?.slice(0, 200)} is too long`);
+      return this.#target.batch.refusals.add(
+        'labels',
+        points,
+        `the name or the unit of the metric ${name?.slice(0, 200)} is too long`,
+      );
     }
-    if (summed?.aggregationTemporality === AggregationTemporality.AGGREGATION_TEMPORALITY_DELTA) {
-      const advice =
-        'set OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE=cumulative in the program that sends it, or add the processor deltatocumulative to the Collector';
-      const points = summed.dataPoints?.length ?? 0;
-      return this.#draft.reject(points, `${name} has only the change since the last report; ${advice}`);
-    }
+    const isDelta = summed?.aggregationTemporality === AggregationTemporality.AGGREGATION_TEMPORALITY_DELTA;
+    const reject = (problem: string) =>
+      this.#target.batch.refusals.add('value', 1, `a data point of ${name} ${problem}`);
     const series = plain(metric, sum?.isMonotonic ? 'counter' : 'gauge');
     for (const point of (gauge ?? sum)?.dataPoints ?? []) {
       const value = point.asDouble ?? point.asInt ?? (isStale(point) ? STALE : null);
-      if (value === null) this.#draft.reject(1, `a data point of ${name} has no value; set asDouble or asInt`);
-      else yield* this.#add(point, [[series, value]]);
+      if (value === null) reject('has no value; set asDouble or asInt');
+      else if (isDelta && sum?.isMonotonic && value < 0 && !isStale(point))
+        reject(`is ${value}, but a monotonic sum cannot fall`);
+      else yield* this.#add(point, isDelta, [[series, value]]);
     }
     for (const point of histogram?.dataPoints ?? []) {
       const [bounds, counts] = [point.explicitBounds ?? [], point.bucketCounts ?? []];
       if (counts.length !== bounds.length + 1 && counts.length > 0) {
         const found = `${counts.length} bucketCounts and ${bounds.length} explicitBounds`;
-        this.#draft.reject(1, `a data point of ${name} has ${found}; it needs one count more than bounds`);
+        reject(`has ${found}; it needs one count more than bounds`);
         continue;
       }
       const bucket = part(metric, '_bucket');
@@ -139,28 +140,28 @@ class ResourceReader {
       const buckets = (counts.length > 0 || isStale(point) ? [...bounds, '+Inf'] : []).map(
         (bound, at): Sample => [bucket, (below += counts[at] ?? 0), { le: String(bound) }],
       );
-      yield* this.#add(point, [...buckets, ...totals(metric, point)]);
+      yield* this.#add(point, isDelta, [...buckets, ...totals(metric, point)]);
     }
     for (const point of summary?.dataPoints ?? []) {
       const quantiles = (point.quantileValues ?? []).map(
         ({ quantile, value }): Sample => [series, value ?? 0, { quantile: String(quantile ?? 0) }],
       );
-      yield* this.#add(point, [...quantiles, ...totals(metric, point)]);
+      yield* this.#add(point, false, [...quantiles, ...totals(metric, point)]);
     }
     for (const point of exponentialHistogram?.dataPoints ?? []) {
       const native = isStale(point) ? null : checkedHistogram(nativeOf(point));
       if (typeof native === 'string') {
-        this.#draft.reject(1, `a data point of ${name} ${native}`);
+        reject(native);
         continue;
       }
       const ofSum = part(metric, '_sum');
       const whole = { ...ofSum, metric: ofSum.metric.slice(0, -'_sum'.length) };
-      yield* this.#add(point, [[whole, 0]], native);
+      yield* this.#add(point, isDelta, [[whole, 0]], native);
     }
   }
 
   /** As in Prometheus, a resource that has nothing but its name gets none. But only this series tells a machine from a service's instance. */
-  addInfo(): void {
+  *addInfo(): Work<void> {
     const { service, info } = this.#resource;
     const namesMachine = 'host.name' in info && 'job' in service && measuresMachine(this.#resource);
     if (this.#infoTimes.size === 0 || (!namesMachine && Object.keys(info).every((name) => name === 'host.name')))
@@ -172,12 +173,20 @@ class ResourceReader {
       kind: 'gauge',
     } as const;
     const times = [...this.#infoTimes.values()].sort((a, b) => a - b);
-    if (problemWithSeries(definition) === '')
-      this.#draft.series.push({ host: this.#host, definition, times, values: times.map(() => 1), isUncounted: true });
+    const series = { host: this.#host, definition, times, values: times.map(() => 1), isUncounted: true };
+    if (problemWithSeries(definition) === '') yield* this.#target.batch.addSeries([series]);
   }
 
   /** Adds all samples of a point, or none. */
-  *#add(point: DataPoint, samples: readonly Sample[], histogram?: NativeHistogram | null): Work<void> {
+  *#add(
+    point: DataPoint,
+    isDelta: boolean,
+    samples: readonly Sample[],
+    histogram?: NativeHistogram | null,
+  ): Work<void> {
+    // Other processes may go on sending deltas for the series, so one without a value does not end it.
+    if (isDelta && isStale(point)) return;
+    const { batch } = this.#target;
     const { service, identity } = this.#resource;
     const own = { ...attributesOf(point.attributes), ...this.#scopeLabels.get(point) };
     const common = overlaid(identity, overlaid(service, own));
@@ -189,11 +198,11 @@ class ResourceReader {
     );
     const all: ReportedSeries[] = [];
     for (const [series, value, more = {}] of samples) {
-      checkLabelBytes((this.#draft.labelBytes += bytes + series.metric.length + series.unit.length));
+      checkLabelBytes((this.#target.labelBytes += bytes + series.metric.length + series.unit.length));
       yield units;
       const definition = { ...series, labels: labelsOf(common, more) };
       const problem = this.#problem || problemWithSeries(definition);
-      if (problem !== '') return this.#draft.reject(1, problem);
+      if (problem !== '') return batch.refusals.add('labels', 1, problem);
       const values = [isStale(point) ? STALE : value];
       all.push({
         host: this.#host,
@@ -204,11 +213,32 @@ class ResourceReader {
         ...(histogram !== undefined && { histogram }),
       });
     }
-    for (const series of all) this.#draft.series.push(series);
-    yield* this.#draft.passOn();
+    yield* isDelta ? this.#addDelta(point, time, all) : batch.addSeries(all);
     if (isStale(point)) return;
     const interval = Math.floor(time / INFO_EVERY_MS);
     this.#infoTimes.set(interval, Math.min(time, this.#infoTimes.get(interval) ?? time));
+  }
+
+  *#addDelta(point: DataPoint, timeMs: Millis, all: readonly ReportedSeries[]): Work<void> {
+    const { batch } = this.#target;
+    const { definition, histogram } = all[0] as ReportedSeries;
+    const values = all.map((one) => one.values[0] ?? 0);
+    if (![...values, histogram?.sum ?? 0].every(Number.isFinite))
+      return batch.refusals.add(
+        'value',
+        1,
+        `a delta of ${definition.metric} is NaN or infinite, so it cannot be added`,
+      );
+    const { startTimeUnixNano, timeUnixNano } = point;
+    const delta: Delta = {
+      host: this.#host,
+      series: all.map((one) => one.definition),
+      values,
+      startMs: usableStart(Math.round((startTimeUnixNano ?? 0) / NANOS_PER_MS), timeMs),
+      timeMs,
+      fingerprint: hash32(JSON.stringify([this.#sender, startTimeUnixNano, timeUnixNano, values, histogram])),
+    };
+    yield* batch.addDelta(histogram ? { ...delta, histogram } : delta);
   }
 }
 

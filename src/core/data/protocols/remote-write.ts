@@ -17,10 +17,10 @@ import type { KnownSeries } from './series-blocks.ts';
 import { isStale } from './stale-marker.ts';
 import { DELIMITED, FIXED64, MalformedMessage, tagOf, VARINT, WireReader } from './wire-reader.ts';
 
-/** The tags that differ between the versions: of a series in a request, and of a native histogram in a series. */
+/** The tags that differ between the versions: of a series in a request, and of a native histogram and an exemplar in a series. */
 const TAGS = {
-  1: { seriesTag: tagOf(1, DELIMITED), histogramTag: tagOf(4, DELIMITED) },
-  2: { seriesTag: tagOf(5, DELIMITED), histogramTag: tagOf(3, DELIMITED) },
+  1: { seriesTag: tagOf(1, DELIMITED), histogramTag: tagOf(4, DELIMITED), exemplarTag: tagOf(3, DELIMITED) },
+  2: { seriesTag: tagOf(5, DELIMITED), histogramTag: tagOf(3, DELIMITED), exemplarTag: tagOf(4, DELIMITED) },
 };
 const SAMPLE = tagOf(2, DELIMITED);
 const SAMPLE_VALUE = tagOf(1, FIXED64);
@@ -41,18 +41,18 @@ export function* readRemoteWrite(message: Uint8Array, version: 1 | 2, batch: Sam
   const reader = new WireReader(message);
   const symbols = version === 1 ? null : yield* readSymbols(new WireReader(message));
   const labels = new SeriesFinder(message, symbols, batch);
-  const { seriesTag, histogramTag } = TAGS[version];
+  const tags = TAGS[version];
   let units = 0;
   while (reader.at < message.length) {
     const tag = reader.varint(message.length);
-    if (tag === seriesTag) {
+    if (tag === tags.seriesTag) {
       const end = reader.endOfField(message.length);
       checkCount(++batch.seen.series, seriesMax, 'series');
       const series = labels.find(reader, end);
       if (scrape !== null && typeof series !== 'string') found.push(series);
       units += labels.units;
       while (reader.at < end) {
-        units += readSamples(reader, end, histogramTag, series, batch);
+        units += readSamples(reader, end, tags, series, batch);
         if (reader.at < end) yield SLICE;
       }
     } else reader.skip(tag, message.length);
@@ -72,7 +72,7 @@ export function* readRemoteWrite(message: Uint8Array, version: 1 | 2, batch: Sam
 function readSamples(
   reader: WireReader,
   end: number,
-  histogramTag: number,
+  { histogramTag, exemplarTag }: (typeof TAGS)[1],
   series: KnownSeries | string,
   batch: SampleBatch,
 ): number {
@@ -81,7 +81,9 @@ function readSamples(
     const tag = reader.varint(end);
     if (typeof series === 'string' || (tag !== SAMPLE && tag !== histogramTag)) {
       reader.skip(tag, end);
-      if (typeof series === 'string' && (tag === SAMPLE || tag === histogramTag)) batch.reject(1, series);
+      if (tag === exemplarTag) batch.exemplars++;
+      else if (typeof series === 'string' && (tag === SAMPLE || tag === histogramTag))
+        batch.refusals.add('labels', 1, series);
     } else if (tag === SAMPLE) readSample(reader, reader.endOfField(end), series, batch);
     else {
       const histogramEnd = reader.endOfField(end);
@@ -113,7 +115,7 @@ function readSample(reader: WireReader, end: number, series: KnownSeries, batch:
 /** @returns the units of work. */
 function readHistogram(bytes: Uint8Array, series: KnownSeries, batch: SampleBatch): number {
   const reject = (problem: string): number => {
-    batch.reject(1, `a histogram of ${series.shared.definition.metric} ${problem}`);
+    batch.refusals.add('value', 1, `a histogram of ${series.shared.definition.metric} ${problem}`);
     return 100 + bytes.length;
   };
   if (bytes.length > histogramBytesMax) return reject(`is larger than ${sizeText(histogramBytesMax)}, the maximum`);

@@ -13,8 +13,10 @@ import { sizeText } from '../../base/text/units.ts';
 import { each, mapped, SLICE, sorted, type Work } from '../../base/work.ts';
 import type { NativeHistogram } from '../histograms/native-histogram.ts';
 import { COUNT_PART, PART_LABEL, partOf, splitHistogram } from '../histograms/parts.ts';
-import type { Report } from './reported-series.ts';
-import { type Block, type KnownSeries, sealBlock, SeriesBlocks } from './series-blocks.ts';
+import { type Delta, DeltaList } from './otlp-deltas.ts';
+import { type Cause, Refusals } from './refusals.ts';
+import type { ReportedSeries } from './reported-series.ts';
+import { type Block, type KnownSeries, partsMaxOf, sealBlock, SeriesBlocks } from './series-blocks.ts';
 
 export interface SampleBatchPorts {
   readonly blocks: SeriesBlocks;
@@ -25,6 +27,8 @@ export interface SampleBatchPorts {
   readonly newBytesMax?: number;
   /** Set while the cluster cannot store what an older broker would misread. It returns the reason, with `what` as its subject. */
   readonly heldFormat?: ((what: string) => string) | undefined;
+  /** An import takes no deltas, because its samples are never in memory, where the totals are. */
+  readonly isImport?: boolean | undefined;
 }
 
 /** The samples of one block, in the order of their arrival. */
@@ -38,10 +42,7 @@ interface Draft {
   hasMeasured: boolean;
 }
 
-const { recordSamples, labelBytesPerRequestMax, histogramSamplesPerRequestMax, histogramPartsMax } = limits.protocols;
-
-/** The label of a part takes at most this much of its definition. */
-const PART_BYTES = 48;
+const { recordSamples, labelBytesPerRequestMax, histogramSamplesPerRequestMax } = limits.protocols;
 
 /** The memory of a host in its shard, with its statechart. */
 const HOST_BYTES = 10_000;
@@ -62,9 +63,9 @@ export class SampleBatch {
   histograms = 0;
   /** The samples that these histograms became. */
   parts = 0;
-  rejected = 0;
-  /** The reason why the first rejected sample cannot be stored. */
-  reason = '';
+  /** Those of remote write, which are only counted. */
+  exemplars = 0;
+  readonly refusals = new Refusals();
   /** Something that the sender should change, although its samples are stored. */
   warning = '';
   /** The series and native histograms that a remote write has, including those that are empty or rejected. */
@@ -78,6 +79,7 @@ export class SampleBatch {
   readonly #currentFrom: Millis;
   readonly #drafts = new Map<Block, Draft>();
   readonly #histogramTimes = new Map<KnownSeries, Set<Millis>>();
+  readonly #deltas = new DeltaList();
   readonly #allowed = new Set<HostId>();
   #draft: Draft | null = null;
   /** Holds the new series of this request while the cache is full. */
@@ -97,7 +99,13 @@ export class SampleBatch {
 
   /** The hosts of which it has current measurements. */
   get hosts(): HostId[] {
-    return [...this.#drafts.values()].filter(({ hasMeasured }) => hasMeasured).map(({ block }) => block.host);
+    const drafts = [...this.#drafts.values()].filter(({ hasMeasured }) => hasMeasured);
+    const deltas = this.deltas.filter(({ timeMs }) => timeMs >= this.#currentFrom);
+    return drafts.map(({ block }) => block.host).concat(deltas.map(({ host }) => host));
+  }
+
+  get deltas(): readonly Delta[] {
+    return this.#deltas.all;
   }
 
   findByLabels(view: DataView, from: number, to: number): KnownSeries | undefined {
@@ -166,8 +174,7 @@ export class SampleBatch {
   }
 
   add(series: KnownSeries, time: Millis, value: number): void {
-    if (!(time >= this.#earliest && time <= this.#latest))
-      return this.reject(1, this.reason || this.#problemWithTime(series, time));
+    if (!this.#isInTime(time)) return this.#rejectTime(series, time);
     this.#put(series, time, value);
     this.accepted++;
     // Some senders end a native histogram with the marker of a number.
@@ -196,15 +203,9 @@ export class SampleBatch {
    * @throws VedetteError RESOURCE_EXHAUSTED if the request has too many histograms.
    */
   addHistogram(series: KnownSeries, time: Millis, histogram: NativeHistogram | null): number {
-    const { blocks, heldFormat } = this.#ports;
+    const { blocks } = this.#ports;
     const { names, values } = histogram === null ? { names: [COUNT_PART], values: [STALE] } : splitHistogram(histogram);
-    const problem =
-      heldFormat?.(`the native histogram ${series.shared.definition.metric}`) ??
-      (this.#problemWithTime(series, time) || problemWithSize(series, names.length));
-    if (problem !== '') {
-      this.reject(1, problem);
-      return 10 * names.length;
-    }
+    if (!this.#admits('native histogram', series, time, names.length)) return 10 * names.length;
     this.#countHistogram(names.length);
     // A second histogram for a time would mix its parts with those of the first. The leader of the shard keeps the first, too.
     const times = cached(this.#histogramTimes, series, () => new Set<Millis>());
@@ -225,29 +226,67 @@ export class SampleBatch {
     for (const part of this.#ports.blocks.knownParts(series)?.values() ?? []) this.#put(part, time, STALE);
   }
 
-  #problemWithTime({ shared, block }: KnownSeries, time: Millis): string {
-    const problem = problemWithTime(time, this.#ports.times);
-    if (problem === '') return '';
-    const of = block.host === NO_HOST ? '' : ` of ${JSON.stringify(instanceName(block.host))}`;
-    return `${problem}. The series is ${shared.definition.metric}${of}`;
+  /** Adds a data point of OTLP that has only a change, or rejects it. */
+  *addDelta(delta: Delta): Work<void> {
+    const all: KnownSeries[] = [];
+    for (const definition of delta.series) {
+      const known = this.learn(delta.host, definition);
+      if (typeof known === 'string') return this.refusals.add('labels', 1, known);
+      all.push(known);
+      yield unitsToLearn(known.shared.bytes);
+    }
+    const first = all[0] as KnownSeries;
+    if (this.#ports.isImport === true)
+      return this.refusals.add('value', 1, `${first.shared.definition.metric} has deltas; import cumulative values`);
+    if (!this.#admits('delta of', first, delta.timeMs, all.length)) return;
+    this.#deltas.add(first, { ...delta, series: all.map(({ shared }) => shared.definition) });
+    if (delta.histogram === undefined) this.accepted += all.length;
+    else this.#countHistogram(delta.histogram.positive.counts.length + delta.histogram.negative.counts.length);
   }
 
-  reject(samples: number, reason: string): void {
-    if (samples === 0) return;
-    this.rejected += samples;
-    this.reason ||= reason;
+  /** Rejects a histogram or a delta that cannot be stored. @param parts the series that it becomes. */
+  #admits(what: string, series: KnownSeries, time: Millis, parts: number): boolean {
+    const { definition, bytes } = series.shared;
+    const held = this.#ports.heldFormat?.(`the ${what} ${definition.metric}`);
+    const partsMax = partsMaxOf(bytes);
+    if (held !== undefined) this.refusals.add('format', 1, held);
+    else if (!this.#isInTime(time)) this.#rejectTime(series, time);
+    else if (parts <= partsMax) return true;
+    else {
+      const size = `the ${what} ${definition.metric} has ${parts} parts, one for each used bucket and up to four more`;
+      this.refusals.add(
+        'value',
+        1,
+        `${size}; with its labels, the maximum is ${partsMax}. Let the sender use fewer buckets`,
+      );
+    }
+    return false;
+  }
+
+  #isInTime(time: Millis): boolean {
+    return time >= this.#earliest && time <= this.#latest;
+  }
+
+  #rejectTime({ shared, block }: KnownSeries, time: Millis): void {
+    const cause: Cause = time > this.#latest ? 'too-new' : 'too-old';
+    // Writing the reason takes far longer than reading a sample.
+    if (this.refusals.has(cause)) return this.refusals.add(cause, 1, '');
+    const of = block.host === NO_HOST ? '' : ` of ${JSON.stringify(instanceName(block.host))}`;
+    const reason = `${problemWithTime(time, this.#ports.times)}. The series is ${shared.definition.metric}${of}`;
+    this.refusals.add(cause, 1, reason);
   }
 
   /** Adds series that are already decoded. */
-  *addReport({ series, rejected, reason }: Report): Work<void> {
-    this.reject(rejected, reason);
+  *addSeries(series: readonly ReportedSeries[]): Work<void> {
     for (const { host, definition, times, values, isUncounted, histogram } of series) {
-      const before = [this.rejected, this.reason] as const;
       const known = this.learn(host, definition);
-      if (typeof known === 'string') this.reject(times.length, known);
+      const isCounted = isUncounted !== true;
+      if (typeof known === 'string') this.refusals.add('labels', isCounted ? times.length : 0, known);
       else if (histogram !== undefined) yield this.addHistogram(known, times[0] ?? 0, histogram);
-      else for (let at = 0; at < times.length; at++) this.add(known, times[at] ?? 0, values[at] ?? Number.NaN);
-      if (isUncounted === true) [this.rejected, this.reason] = before;
+      else
+        times.forEach(
+          (time, at) => (isCounted || this.#isInTime(time)) && this.add(known, time, values[at] ?? Number.NaN),
+        );
       const bytes = typeof known === 'string' ? 0 : known.shared.bytes;
       this.countLabels(bytes);
       yield unitsToLearn(bytes) + 5 * times.length;
@@ -304,13 +343,6 @@ export class SampleBatch {
     this.#allowed.add(host);
     this.#countMemory(HOST_BYTES);
   }
-}
-
-/** All parts of a histogram must fit into one record, and their definitions into one proposal. */
-function problemWithSize({ shared }: KnownSeries, parts: number): string {
-  const partsMax = Math.min(histogramPartsMax, Math.floor(limits.frames.seriesBytesMax / (shared.bytes + PART_BYTES)));
-  if (parts <= partsMax) return '';
-  return `a histogram of ${shared.definition.metric} has ${parts} parts, one for each used bucket and up to four more; with its labels, the maximum is ${partsMax}. Let the sender use fewer buckets`;
 }
 
 /** A record ends between two times, so that it has whole histograms. No block has as many series as a record has samples. */

@@ -63,6 +63,15 @@ const SHAPES_SHARE = 1 / 4;
 const SEEN_SHAPES_MAX = 50_000;
 const FORGOTTEN = Number.NEGATIVE_INFINITY;
 
+/** The label of a part takes at most this much of its definition. */
+const PART_BYTES = 48;
+/** The parts of a histogram move together while they are no more than this, or than twice those of its new sample. */
+const MOVED_PARTS = 256;
+
+/** All parts of a histogram must fit into one record, and their definitions into one proposal. @param bytes those of its definition. */
+export const partsMaxOf = (bytes: number): number =>
+  Math.min(histogramPartsMax, Math.floor(limits.frames.seriesBytesMax / (bytes + PART_BYTES)));
+
 const isSmall = ({ members, bytes }: Block): boolean => members.length < blockSeries / 16 && bytes < blockBytes / 16;
 
 /** After this call, the block takes no more series. */
@@ -182,10 +191,11 @@ export class SeriesBlocks {
       return part;
     });
     if (parts.every(({ block }) => block === parts[0]?.block)) return parts;
-    // Its other parts move, too. Otherwise a histogram whose buckets come and go would move with each sample.
+    // Its other parts move, too. Otherwise a histogram whose buckets come and go would move with each sample. But each move logs
+    // their labels again, so small samples must not take thousands along.
     const all = [...(this.knownParts(whole)?.values() ?? [])];
-    const fits = all.length <= histogramPartsMax && bytesOf(all) <= limits.frames.seriesBytesMax;
-    const moved = fits ? all : parts;
+    const movedMax = Math.min(partsMaxOf(whole.shared.bytes), Math.max(MOVED_PARTS, 2 * parts.length));
+    const moved = all.length <= movedMax ? all : parts;
     const block = blockWithRoom(cached(this.#hosts, host, newHost), moved.length, bytesOf(moved));
     for (const part of moved) if (part.block !== block) place(part, block);
     return parts;

@@ -46,7 +46,7 @@ function openBroker(memoryBytes: number) {
     definitions: schemas.definitions,
     sink: {
       acceptedTimes: () => ({ now: NOW, pastMaxMs: MINUTE, futureMaxMs: MINUTE }),
-      store: async (samples) => (samples.forEach((record) => store.add(record)), { samples: 0, reason: '' }),
+      store: async (samples) => (samples.forEach((record) => store.add(record)), null),
     },
   });
   memory.intake = intake.known;

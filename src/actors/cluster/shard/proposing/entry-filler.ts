@@ -5,12 +5,14 @@ import { limits } from '../../../../core/base/limits.ts';
 import { apart, finerSizeText } from '../../../../core/base/text/rounding.ts';
 import type { HostRecord, HostRows, SampleRecord, Schema } from '../../../../core/data/model/frame.ts';
 import { labelBytes, seriesBytes } from '../../../../core/data/model/series-codec.ts';
+import type { Delta } from '../../../../core/data/protocols/otlp-deltas.ts';
 import { type Clock, timeRange } from '../../../../streams/time/clock.ts';
 import { kindAfter } from '../hosts/host-kind.ts';
 import { createHostRecords, type HostRecords, type HostUpdate } from '../hosts/host-records.ts';
 import { createInflightRows, filterRows } from '../row-filter.ts';
 import { addRefused, type RefusedSamples, schemasOf } from '../row-proposal.ts';
 import type { SchemaTable } from '../schema-table.ts';
+import { DeltaTotals } from '../series/delta-totals.ts';
 import { SampleFilter, type SampleFilterPorts } from '../series/sample-filter.ts';
 import { EntryDraft } from '../shard-entry.ts';
 import type { WritableWindow } from '../window/hot-window.ts';
@@ -40,6 +42,7 @@ const HOST_BYTES = 64;
 export class EntryFiller {
   /** These three are described at `ShardCounters` in shard.ts. */
   readonly counters = { duplicates: 0, conflicts: 0, refusedSamples: 0 };
+  readonly totals: DeltaTotals;
   readonly #ports: EntryFillerPorts;
   /** True if an entry can use the schema without its series. */
   readonly #isLogged: (schema: Pick<Schema, 'hash'>) => boolean;
@@ -50,6 +53,7 @@ export class EntryFiller {
 
   constructor(ports: EntryFillerPorts) {
     this.#ports = ports;
+    this.totals = new DeltaTotals(ports);
     this.#isLogged = (schema) => ports.schemas.isKnown(schema, ports.appliedIndex());
     this.#samples = new SampleFilter({ ...ports, isLogged: this.#isLogged });
     this.#hosts = createHostRecords(ports.hosts, () => timeRange(ports.clock).latestMs);
@@ -84,6 +88,15 @@ export class EntryFiller {
     return added;
   }
 
+  /** @param waitsFor gets the entries that the delta depends on. */
+  addDelta(delta: Delta, entry: PendingEntry, draft: EntryDraft, waitsFor: Set<PendingEntry>): RefusedSamples | null {
+    const { record, refused = null } = this.totals.add(delta);
+    if (record !== undefined) this.#addRecord(record, entry, draft, { waitsFor, refused });
+    else if (refused === null) this.counters.duplicates++;
+    else if (refused.isLate !== true) this.counters.refusedSamples++;
+    return refused && { ...refused, histograms: Number(delta.histogram !== undefined) };
+  }
+
   /** Forgets what the entry has, because its outcome is known. */
   forget(entry: PendingEntry): void {
     this.#rows.remove(entry);
@@ -95,6 +108,7 @@ export class EntryFiller {
     this.#rows.clear();
     this.#samples.clear();
     this.#hosts.clear();
+    this.totals.leadershipChanged();
   }
 
   #dependOnHost(update: HostUpdate, entry: PendingEntry, draft: EntryDraft, added: Added): void {
@@ -122,10 +136,11 @@ export class EntryFiller {
     added.refused = addRefused(added.refused, refused);
     this.counters.conflicts += conflicts;
     for (const other of waitsFor) added.waitsFor.add(other);
-    if (record === null) {
-      if (refused === null) this.counters.duplicates++;
-      return;
-    }
+    if (record !== null) this.#addRecord(record, entry, draft, added);
+    else if (refused === null) this.counters.duplicates++;
+  }
+
+  #addRecord(record: SampleRecord, entry: PendingEntry, draft: EntryDraft, added: Added): void {
     const { host, schema } = record;
     const kind = kindAfter(this.#ports.hosts.get(host), schema, this.#ports.series().hostOf(host));
     this.#dependOnHost({ host, ...kind }, entry, draft, added);

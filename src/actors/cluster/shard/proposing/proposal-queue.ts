@@ -4,7 +4,7 @@ import type { HostUpdate } from '../hosts/host-records.ts';
 import type { ProposalOutcome, RowProposal } from '../row-proposal.ts';
 
 /** Like a RowProposal, but the leader may add other changes of a host. */
-export interface LeaderProposal extends Pick<RowProposal, 'rows' | 'samples' | 'mayWait' | 'isImport'> {
+export interface LeaderProposal extends Pick<RowProposal, 'rows' | 'samples' | 'mayWait' | 'isImport' | 'deltas'> {
   readonly hosts: readonly HostUpdate[];
 }
 

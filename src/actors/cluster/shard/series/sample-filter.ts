@@ -12,7 +12,7 @@ import { selectSamples, STALE, timeAt } from '../../../../core/data/series/sampl
 import type { RefusedSamples } from '../row-proposal.ts';
 import type { SchemaCache } from '../schemas.ts';
 import { SchemaPart } from './schema-part.ts';
-import { type LimitName, limitText, reachedLimit, type SeriesLimits } from './series-limits.ts';
+import { type LimitName, limitOfMore, limitText, reachedLimit, type SeriesLimits } from './series-limits.ts';
 import type { SeriesStore, StoredSeries } from './series-store.ts';
 
 export interface FilteredSamples<Entry> {
@@ -63,6 +63,7 @@ export class SampleFilter<Entry> {
     let reached = reachedLimit(store.useOf(host), seriesLimits);
     let conflicts = 0;
     let refused = 0;
+    let refusedHistograms = 0;
     const histograms = histogramsIn(record);
     const parts = histograms.length === 0 ? null : new Set(histograms.flat());
     for (let at = 0; at < values.length; at++) {
@@ -74,7 +75,8 @@ export class SampleFilter<Entry> {
       if (Object.is(known, values[at])) continue;
       const wasActive = series?.isActive === true;
       if (!wasActive && reached !== null && (series === undefined || values[at] !== STALE)) {
-        refused++;
+        // The stale marker of a series that was never stored has nothing to end, so nothing is lost.
+        if (values[at] !== STALE) refused++;
         continue;
       }
       if (series === undefined) {
@@ -91,7 +93,7 @@ export class SampleFilter<Entry> {
       const outcome = this.#takeHistogram(record, positions, seriesLimits, waitsFor);
       if (outcome === 'new') kept.push(...positions);
       else if (outcome !== 'repeated') {
-        refused++;
+        refusedHistograms++;
         reached = outcome;
       }
     }
@@ -102,8 +104,10 @@ export class SampleFilter<Entry> {
     let fresh = selectSamples(record, kept);
     if (fresh !== null && reached !== null && !this.#ports.isLogged(schema)) fresh = this.#withoutRefused(fresh, find);
     if (fresh !== null) cached(this.#proposed, host, () => []).push({ entry, record: fresh });
-    const message = refused === 0 || reached === null ? '' : limitText(reached, seriesLimits, host, this.#ports.self);
-    return { record: fresh, waitsFor, conflicts, refused: refused === 0 ? null : { samples: refused, message } };
+    const samples = refused + refusedHistograms;
+    if (samples === 0 || reached === null) return { record: fresh, waitsFor, conflicts, refused: null };
+    const message = limitText(reached, seriesLimits, host, this.#ports.self);
+    return { record: fresh, waitsFor, conflicts, refused: { samples, histograms: refusedHistograms, message } };
   }
 
   /** @param positions those of its parts in the record. @returns the name of a limit if that keeps it out. */
@@ -118,14 +122,9 @@ export class SampleFilter<Entry> {
     const time = timeAt(record, positions[0] ?? 0);
     const columns = positions.map((at) => record.columns[at] ?? 0);
     const stored = columns.map(store.lookUp(host, schema));
-    if (stored.some((series) => this.#valueOf(series, time, waitsFor) !== undefined)) return 'repeated';
-    // A limit must leave room for the last of the new series.
-    const others = stored.filter((series) => series?.isActive !== true).length - 1;
-    const use = store.useOf(host);
-    const reached =
-      others < 0
-        ? null
-        : reachedLimit({ ...use, ofHost: use.ofHost + others, ofBroker: use.ofBroker + others }, seriesLimits);
+    if (stored.some((series) => (this.#valueOf(series, time, waitsFor) ?? STALE) !== STALE)) return 'repeated';
+    const inactive = stored.filter((series) => series?.isActive !== true).length;
+    const reached = limitOfMore(store.useOf(host), inactive, seriesLimits);
     if (reached !== null) return reached;
     const seriesAt = store.bind(host, schema);
     for (const column of columns) store.noteProposed(seriesAt(column), time);

@@ -39,6 +39,12 @@ export function reachedLimit(use: SeriesUse, { perHost, perBroker, bytes, hasSpa
   return use.ofBroker >= perBroker ? 'perBroker' : 'bytes';
 }
 
+/** The limit that keeps the last of so many further series out, or null. */
+export function limitOfMore(use: SeriesUse, count: number, values: SeriesLimits): LimitName | null {
+  if (count === 0) return null;
+  return reachedLimit({ ...use, ofHost: use.ofHost + count - 1, ofBroker: use.ofBroker + count - 1 }, values);
+}
+
 /** Tells the sender which limit refused the new series of a host, and how to raise it. */
 export function limitText(reached: LimitName, values: SeriesLimits, host: HostId, broker: string): string {
   const refused = `new series of ${JSON.stringify(host)} were refused`;

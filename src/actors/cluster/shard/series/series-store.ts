@@ -5,10 +5,12 @@
 //
 // Each replica decides by itself when series end and leave memory. That changes where a query finds samples, but not which it finds.
 import { cached } from '../../../../core/base/cached.ts';
+import { partOf, withoutPart } from '../../../../core/data/histograms/parts.ts';
 import { unpack } from '../../../../core/data/model/series-codec.ts';
 import type { HostRows, SampleRecord, Schema, SeriesDefinition } from '../../../../core/data/model/frame.ts';
 import type { HostId, Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
+import { identityOf } from '../../../../core/data/prometheus/selector.ts';
 import { definitionHeapMax } from '../../../../core/data/series/definition-pool.ts';
 import { STALE, timeAt } from '../../../../core/data/series/sample-record.ts';
 import { type Indexed, SeriesIndex } from '../../../../core/data/series/series-index.ts';
@@ -39,6 +41,8 @@ export class StoredSeries extends SampleChain<SeriesHost> {
 export class SeriesHost {
   readonly id: HostId;
   readonly series = new Map<Indexed<StoredSeries>, StoredSeries>();
+  /** The parts of each series of native histograms, by the identity of that series and their names. Null until it is first needed. */
+  parts: Map<string, Map<string, StoredSeries>> | null = null;
   activeSeries = 0;
   newest: Millis = Number.NEGATIVE_INFINITY;
   /** As in `SampleChain`. */
@@ -96,10 +100,23 @@ export class SeriesStore implements RecordStore {
   }
 
   has(id: HostId, definition?: SeriesDefinition): boolean {
+    return definition === undefined ? this.#hosts.has(id) : this.find(id, definition) !== undefined;
+  }
+
+  find(id: HostId, definition: SeriesDefinition): StoredSeries | undefined {
     const host = this.#hosts.get(id);
-    if (host === undefined || definition === undefined) return host !== undefined;
-    const indexed = this.index.find(definition);
-    return indexed !== undefined && host.series.has(indexed);
+    const indexed = host && this.index.find(definition);
+    return indexed && host?.series.get(indexed);
+  }
+
+  /** The parts that the native histograms of a series have, by their names. */
+  partsOf(id: HostId, whole: SeriesDefinition): ReadonlyMap<string, StoredSeries> {
+    const host = this.#hosts.get(id);
+    if (host?.parts === null) {
+      host.parts = new Map();
+      for (const series of host.series.values()) notePart(series, true);
+    }
+    return host?.parts?.get(identityOf(whole)) ?? new Map();
   }
 
   seriesCount(id: HostId): number {
@@ -208,6 +225,7 @@ export class SeriesStore implements RecordStore {
       series = new StoredSeries(host, indexed, this.#memory.slots);
       host.series.set(indexed, series);
       indexed.add(series);
+      notePart(series, true);
       this.#account(1, SERIES_BYTES);
     }
     return series;
@@ -357,6 +375,7 @@ export class SeriesStore implements RecordStore {
       this.#memory.drop(series);
       if (series.oldest <= series.newest) raiseFloor(host, series.newest);
       host.series.delete(indexed);
+      notePart(series, false);
       definitions.add(indexed);
     }
     for (const host of new Set(dropped.map((series) => series.host))) host.bindings = new WeakMap();
@@ -366,6 +385,18 @@ export class SeriesStore implements RecordStore {
     for (const indexed of definitions)
       if (indexed.series.length === 0) this.#account(0, 0, -definitionHeapMax(indexed.bytes));
   }
+}
+
+/** Keeps `parts` of the host up to date, if it has them. */
+function notePart(series: StoredSeries, isStored: boolean): void {
+  const { parts } = series.host;
+  const { definition } = series.indexed;
+  const name = parts === null ? undefined : partOf(definition);
+  if (parts === null || name === undefined) return;
+  const identity = identityOf({ ...definition, labels: withoutPart(definition.labels) });
+  const ofWhole = cached(parts, identity, () => new Map<string, StoredSeries>());
+  if (isStored) ofWhole.set(name, series);
+  else if (ofWhole.delete(name) && ofWhole.size === 0) parts.delete(identity);
 }
 
 const bindingOf = (host: SeriesHost, schema: Schema): (StoredSeries | undefined)[] =>
