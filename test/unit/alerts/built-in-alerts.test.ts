@@ -104,6 +104,7 @@ async function firedIn(samples: Samples, { hasTooManySeries = false, points = 13
       recordingRules: { all: () => [] },
       followerProblems: () => null,
       promql: {
+        run: () => Promise.reject(new Error('no rule here is a query')),
         query(text) {
           // The rules about services are queries, and no host here has a service.
           fired.add(`a needless query: ${text}`);
