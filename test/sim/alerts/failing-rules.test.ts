@@ -119,7 +119,10 @@ test('if the hosts cannot be listed, the rules about them fail, and the log says
   const fail = () => Promise.reject(new Error('broken'));
   const readings = createReadings({
     acceptances: () => new Map(),
-    ...{ clock, pool: { call: fail } as never, promql: { query: fail, run: fail }, warn: (text) => warnings.push(text) },
+    clock,
+    pool: { call: fail } as never,
+    promql: { query: fail, run: fail },
+    warn: (text) => warnings.push(text),
     state: { ...createControlState(), brokers: new Map() },
     externalLabels: () => Promise.resolve({}),
     recordingRules: { all: () => [] },
