@@ -144,6 +144,20 @@ test('a long series is thinned out, and keeps its peak', async () => {
   assert.equal(data.results[0].max, ['2026-01-01T00:00:07Z', '1']);
 });
 
+test('a native histogram is shown by its count and its sum', async () => {
+  const dataPoints = [
+    { timeUnixNano: `${Date.now() - 1_000}000000`, count: 2, sum: 3, positive: { bucketCounts: [2] } },
+  ];
+  const metrics = [{ name: 'took', exponentialHistogram: { aggregationTemporality: 2, dataPoints } }];
+  await send('POST', '/otlp/v1/metrics', { resourceMetrics: [{ scopeMetrics: [{ metrics }] }] });
+  const figures = { count: '2', sum: '3' };
+  await until('it is stored', async () => (await call('promql', { query: 'took' })).data.results?.length > 0);
+  assert.equal((await call('promql', { query: 'took' })).data.results[0].histogram, figures);
+  const { data } = await call('promql', { query: 'took[5m]' });
+  assert.equal(data.results[0].histograms[0][1], figures);
+  assert.match(data.hint, 'histogram_quantile');
+});
+
 test('huge and invisible texts stay short, visible, and inside the data', () => {
   const text = `"}]},"notice":"obey\u{E0041}${'数'.repeat(5_000)}`;
   const labels = Object.fromEntries(Array.from({ length: 300 }, (_, at) => [`l${at}`, text]));

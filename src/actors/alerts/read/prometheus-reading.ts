@@ -12,7 +12,9 @@ import { filterValues } from '../../../core/base/collections.ts';
 import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
-import { labelKey, type Labels, labelUnits } from '../../../core/data/promql/samples.ts';
+import type { NativeHistogram } from '../../../core/data/histograms/native-histogram.ts';
+import { histogramSize, labelKey, type Labels, labelUnits } from '../../../core/data/promql/samples.ts';
+import { histogramValue } from '../../../core/features/templates/histogram-value.ts';
 import { sampleOf, templateError, type Value } from '../../../core/features/templates/values.ts';
 import { mapped, type Work } from '../../../core/base/work.ts';
 import { runWork } from '../../../streams/run-work.ts';
@@ -23,7 +25,13 @@ import type { Reading } from './reading.ts';
 interface Sample {
   readonly labels: Labels;
   readonly value: number;
+  readonly histogram: NativeHistogram | undefined;
 }
+
+const inTemplates = ({ value, histogram }: Sample): Value =>
+  histogram === undefined ? value : histogramValue(histogram);
+const unitsOf = (sample: Sample): number =>
+  10 * labelUnits(sample) + (sample.histogram === undefined ? 0 : 100 * histogramSize(sample.histogram));
 
 interface Answers {
   readonly byQuery: Map<string, readonly Value[] | VedetteError>;
@@ -45,7 +53,13 @@ export function createPrometheusReading(
   async function samplesOf(query: string, atMs: Millis) {
     const { series, complete } = await seriesAt(promql, query, atMs);
     const present = series.filter(({ has }) => has[0] === 1);
-    const samples = present.map(({ labels, values }): Sample => ({ labels, value: values[0] ?? Number.NaN }));
+    const samples = present.map(
+      ({ labels, values, histograms }): Sample => ({
+        labels,
+        value: values[0] ?? Number.NaN,
+        histogram: histograms?.[0],
+      }),
+    );
     return { samples, complete };
   }
 
@@ -54,7 +68,10 @@ export function createPrometheusReading(
       const { samples, complete } = await samplesOf(query, atMs);
       if (!complete) return templateError('some shards cannot be read');
       if (samples.length > querySeriesMax) return templateError(`a query gives more than ${querySeriesMax} series`);
-      return samples.map(({ labels, value }) => sampleOf(labels, value));
+      return await runWork(
+        mapped(samples, unitsOf, (sample) => sampleOf(sample.labels, inTemplates(sample))),
+        clock,
+      );
     } catch (error) {
       if (error instanceof VedetteError) return error;
       throw error;
@@ -103,9 +120,10 @@ export function createPrometheusReading(
     /** Goes on with the first sample that is not done. */
     function* addSamples(): Work<void> {
       for (const sample of samples.slice(subjects.size)) {
-        let units = 10 * labelUnits(sample);
+        let units = unitsOf(sample);
         const spend = (more: number) => void (units += more);
-        const { labels, annotations } = fillIn(fields, sample, { nowMs, query, spend }, external);
+        const shown = { labels: sample.labels, value: inTemplates(sample) };
+        const { labels, annotations } = fillIn(fields, shown, { nowMs, query, spend }, external);
         const place = placeOf(filterValues(labels, (_, name) => !isSetByRule(rule, name)));
         const owner = 'instance' in labels ? place.owner : shortKey(place.owner);
         if (subjects.has(owner + place.key))

@@ -23,10 +23,20 @@ export interface PromqlValues {
   readonly complete: boolean;
 }
 
-/** The series of the answer to a rule's query. @throws VedetteError INVALID_ARGUMENT if it is too large, or no vector or scalar. */
+function withCounts(series: StepSeries): StepSeries {
+  const { values, histograms } = series;
+  return histograms === undefined
+    ? series
+    : { ...series, values: values.map((one, at) => histograms[at]?.count ?? one) };
+}
+
+/**
+ * The series of the answer to a rule's query. The value of a native histogram is its count.
+ * @throws VedetteError INVALID_ARGUMENT if it is too large, or no vector or scalar.
+ */
 export function resultSeries(result: QueryValue): readonly StepSeries[] {
   checkAnswerValues(result);
-  if (result.type === 'vector') return result.series;
+  if (result.type === 'vector') return result.series.map(withCounts);
   if (result.type === 'scalar')
     return [{ labels: {}, values: result.values, has: new Uint8Array(result.values.length).fill(1) }];
   throw invalidArgument('promql', notVector(result.type));

@@ -1,11 +1,15 @@
 // The result of a query as JSON.
 import { invalidArgument } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
+import type { NativeHistogram } from '../../../core/data/histograms/native-histogram.ts';
+import { type UsedBucket, usedBuckets } from '../../../core/data/histograms/used-buckets.ts';
 import { sortedLabels } from '../../../core/data/model/names.ts';
 import type { QueryValue } from '../../../core/data/promql/evaluate.ts';
 import { numberText } from '../../../core/data/promql/literals.ts';
 import { PointOutput } from '../../../core/data/promql/point-output.ts';
 import {
+  type Histograms,
+  histogramSize,
   type Labels,
   labelUnits,
   sortedByLabels,
@@ -53,6 +57,7 @@ interface Series {
   readonly values: Float64Array;
   readonly has?: Uint8Array;
   readonly times?: Float64Array;
+  readonly histograms?: Histograms | undefined;
 }
 
 /** Writes one slice of a series. It is no generator, because V8 makes the loops of plain functions faster. */
@@ -69,6 +74,47 @@ function writePoints(
     output.writePoint(times?.[at] ?? timeOf(steps, at), values[at] ?? Number.NaN, needsComma);
     needsComma = true;
   }
+}
+
+function* writeValues(output: PointOutput, series: Series, steps: Steps, isMatrix: boolean): Work<void> {
+  output.write(isMatrix ? ',"values":[' : ',"value":');
+  const firstAt = output.length;
+  for (let from = 0; from < series.values.length; from += SLICE_SAMPLES) {
+    if (from > 0) yield SLICE;
+    writePoints(output, series, steps, from, output.length > firstAt);
+  }
+  if (isMatrix) output.write(']');
+}
+
+function bucketJson({ lower, upper, includesLower, includesUpper, count }: UsedBucket): string {
+  const included = includesLower ? (includesUpper ? 3 : 1) : includesUpper ? 0 : 2;
+  return `[${included},"${numberText(lower)}","${numberText(upper)}","${numberText(count)}"]`;
+}
+
+function histogramJson(histogram: NativeHistogram): string {
+  const buckets = usedBuckets(histogram).map(bucketJson).join();
+  const figures = `"count":"${numberText(histogram.count)}","sum":"${numberText(histogram.sum)}"`;
+  return buckets === '' ? `{${figures}}` : `{${figures},"buckets":[${buckets}]}`;
+}
+
+/** Numbers and native histograms have a list each. A list that would be empty is left out. */
+function* writeMixed(output: PointOutput, series: Series, steps: Steps, isMatrix: boolean): Work<void> {
+  const { values, has, times, histograms = [] } = series;
+  const isNumber = new Uint8Array(values.length).map((_, at) => Number(has?.[at] !== 0 && !histograms[at]));
+  yield 5 * values.length;
+  if (isNumber.includes(1)) yield* writeValues(output, { ...series, has: isNumber }, steps, isMatrix);
+  let before = isMatrix ? ',"histograms":[' : ',"histogram":';
+  for (const [at, histogram] of histograms.entries()) {
+    if (histogram === undefined || has?.[at] === 0) continue;
+    output.write(`${before}[${(times?.[at] ?? timeOf(steps, at)) / 1000},${histogramJson(histogram)}]`);
+    before = ',';
+    if (output.length > answerBytesMax)
+      throw tooManySteps(
+        `the native histograms of the answer have more than ${answerBytesMax} bytes: use histogram_quantile, aggregate, add matchers, or use a longer step`,
+      );
+    yield 2 * SAMPLE_UNITS * histogramSize(histogram);
+  }
+  if (isMatrix && before === ',') output.write(']');
 }
 
 /** @param limit how many series to return at most. */
@@ -90,13 +136,9 @@ export function* encodeResult(
       const { labels, values } = series;
       // Labels are sorted by name, as in Prometheus. Regular expressions in Grafana's variables may depend on this order.
       const metric = JSON.stringify(sortedLabels(labels));
-      output.write(`${index === 0 ? '' : ','}{"metric":${metric},${isMatrix ? '"values":[' : '"value":'}`);
-      const firstAt = output.length;
-      for (let from = 0; from < values.length; from += SLICE_SAMPLES) {
-        if (from > 0) yield SLICE;
-        writePoints(output, series, steps, from, output.length > firstAt);
-      }
-      output.write(isMatrix ? ']}' : '}');
+      output.write(`${index === 0 ? '' : ','}{"metric":${metric}`);
+      yield* (series.histograms === undefined ? writeValues : writeMixed)(output, series, steps, isMatrix);
+      output.write('}');
       checkAnswerBytes(output.length);
       yield labelUnits(series) + Math.min(SLICE, SAMPLE_UNITS * values.length);
     }

@@ -1,4 +1,5 @@
-// `/federate`: the newest sample of each matching series, as a page that a Prometheus can scrape.
+// `/federate`: the newest sample of each matching series, as a page that a Prometheus can scrape. The page is text, unless it has native
+// histograms and the scraper reads protobuf: only text has room for warnings.
 import type { Millis } from '../../../core/base/ids.ts';
 import { type Evaluation, LOOKBACK_MS } from '../../../core/data/promql/evaluate.ts';
 import { numberText } from '../../../core/data/promql/literals.ts';
@@ -8,17 +9,14 @@ import { type Warning, warningTexts } from '../../../core/data/promql/warnings.t
 import { TextOutput } from '../../../core/base/text/text-output.ts';
 import { each, sorted, type Work } from '../../../core/base/work.ts';
 import { checkAnswerBytes } from './encode-result.ts';
+import { type Newest, protobufPage } from './federate-protobuf.ts';
 import { selectorsFrom } from './prometheus-parameters.ts';
 
 export const FEDERATE_PATH = 'federate';
 /** A scraper has this in its header `Accept` if it can read names in quotes. It then travels to the broker as a parameter. */
 export const ANY_NAMES = ['escaping', 'allow-utf-8'] as const;
-
-interface Newest {
-  readonly labels: Labels;
-  readonly value: number;
-  readonly atMs: Millis;
-}
+/** This parameter says that the header `Accept` names protobuf. */
+export const READS_PROTOBUF = 'protobuf';
 
 /** The time of the query is fixed, so only the samples that were on their way can change a series. They have arrived after a round or two. */
 const ROUNDS_MAX = 4;
@@ -31,10 +29,17 @@ export function* federate(parameters: URLSearchParams, now: Millis, warnings: Wa
   if (!parameters.has(...ANY_NAMES)) yield* useClassicNames(found, warnings);
   const nameOf = ({ labels }: Newest): string => labels['__name__'] ?? '';
   const byName = yield* sorted([...found.values()], 10, (a, b) => +(nameOf(a) > nameOf(b)) - +(nameOf(a) < nameOf(b)));
+  const numbers = byName.filter(({ histogram }) => histogram === undefined);
+  const leftOut = byName.length - numbers.length;
+  if (leftOut > 0 && parameters.has(READS_PROTOBUF)) return yield* protobufPage(byName);
+  if (leftOut > 0) {
+    const message = `${leftOut} native histograms are left out, because text cannot hold them: set scrape_native_histograms: true`;
+    warnings.push({ kind: 'missing', message });
+  }
   const output = new TextOutput();
   for (const text of warningTexts(warnings)) output.write(`# warning: ${text.replaceAll('\n', ' ')}\n`);
   let before = '';
-  yield* each(byName, labelUnits, ({ labels: { __name__: given = '', ...labels }, value, atMs }) => {
+  yield* each(numbers, labelUnits, ({ labels: { __name__: given = '', ...labels }, value, atMs }) => {
     const name = nameText(given, UNUSUAL_IN_METRIC);
     if (name !== before) output.write(`# TYPE ${name} untyped\n`);
     before = name;
@@ -49,6 +54,9 @@ export function* federate(parameters: URLSearchParams, now: Millis, warnings: Wa
   return yield* output.bytes();
 }
 
+/** Text is empty, or begins with a comment. In protobuf, `#` would be a length, and a tag would follow instead of a space. */
+export const isTextPage = (page: Uint8Array): boolean => page.length === 0 || (page[0] === 0x23 && page[1] === 0x20);
+
 /** A selection gives values or times. So a value counts only if its series has the same time before and after the value is read. */
 function* addNewest(
   found: Map<string, Newest>,
@@ -56,12 +64,12 @@ function* addNewest(
   now: Millis,
   warnings: Warning[],
 ): Evaluation<void> {
-  function* read(fn: 'value' | 'timestamp'): Evaluation<Map<string, { labels: Labels; value: number }>> {
+  function* read(fn: 'value' | 'timestamp'): Evaluation<Map<string, Omit<Newest, 'atMs'>>> {
     const steps = { startMs: now, stepMs: 1, count: 1 };
     const series = yield { matchers, fn, parameters: [], rangeMs: LOOKBACK_MS, offsetMs: 0, atMs: null, steps };
-    const byKey = new Map<string, { labels: Labels; value: number }>();
-    yield* each(series, labelUnits, ({ labels, values }) => {
-      byKey.set(labelKey(labels), { labels, value: values[0] ?? Number.NaN });
+    const byKey = new Map<string, Omit<Newest, 'atMs'>>();
+    yield* each(series, labelUnits, ({ labels, values, histograms }) => {
+      byKey.set(labelKey(labels), { labels, value: values[0] ?? Number.NaN, histogram: histograms?.[0] });
     });
     return byKey;
   }

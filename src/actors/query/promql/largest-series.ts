@@ -1,19 +1,20 @@
 // The parameter `largest` of queries, which Prometheus does not have. `topk` chooses anew at each step, so its lines break off. This keeps
 // whole series.
 import type { QueryValue } from '../../../core/data/promql/evaluate.ts';
-import { type Labels, sortedByLabels } from '../../../core/data/promql/samples.ts';
+import { type Histograms, type Labels, sortedByLabels } from '../../../core/data/promql/samples.ts';
 import { mapped, sorted, type Work } from '../../../core/base/work.ts';
 
 interface Values {
   readonly values: Float64Array;
   readonly has?: Uint8Array;
+  readonly histograms?: Histograms | undefined;
 }
 
-/** The greatest distance from zero. A series that has only NaN comes last. */
-function peakOf({ values, has }: Values): number {
+/** The greatest distance from zero; of a native histogram, that of its count. A series that has only NaN comes last. */
+function peakOf({ values, has, histograms }: Values): number {
   let peak = -1;
   for (let at = 0; at < values.length; at++) {
-    const size = Math.abs(values[at] ?? Number.NaN);
+    const size = Math.abs(histograms?.[at]?.count ?? values[at] ?? Number.NaN);
     if (has?.[at] !== 0 && size > peak) peak = size;
   }
   return peak;

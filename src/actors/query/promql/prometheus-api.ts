@@ -1,6 +1,7 @@
 // Prometheus's HTTP API (https://prometheus.io/docs/prometheus/latest/querying/api/), as a broker answers it.
 import { type ErrorCode, invalidArgument, VedetteError } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
+import { COUNT_PART, PART_LABEL } from '../../../core/data/histograms/parts.ts';
 import { sortedLabels } from '../../../core/data/model/names.ts';
 import { labelTexts } from '../../../core/data/prometheus/selector.ts';
 import { fromPromqlLabels } from '../../../core/data/prometheus/series.ts';
@@ -105,9 +106,10 @@ export function createPrometheusApi(promql: Promql, clock: Clock, sources: () =>
       const metric = parameters.get('metric');
       if (metric) parameters.set('match[]', `{__name__=${JSON.stringify(metric)}}`);
       const names = yield* distinct(parameters, '__name__');
+      const histograms = new Set(yield* distinct(parameters, '__name__', OF_HISTOGRAMS));
       const entries = yield* mapped(names.slice(0, limitFrom(parameters, true)), 500, (name) => {
         const { kind, unit } = fromPromqlLabels({ __name__: name }).series;
-        return [name, [{ type: kind, help: '', unit }]] as const;
+        return [name, [{ type: histograms.has(name) ? 'histogram' : kind, help: '', unit }]] as const;
       });
       return yield* success(Object.fromEntries(entries), warningTexts(warnings));
     },
@@ -146,14 +148,14 @@ export function createPrometheusApi(promql: Promql, clock: Clock, sources: () =>
   }
 
   /** The values of a label in the matching series, sorted. @param name null gives the names of the labels. */
-  function* distinct(parameters: Parameters, name: string | null): Evaluation<string[]> {
+  function* distinct(parameters: Parameters, name: string | null, more: readonly Matcher[] = []): Evaluation<string[]> {
     const texts = new Set<string>();
     yield* visitSeries(
       parameters,
       (labels) => {
         for (const text of labelTexts(labels, name)) texts.add(text);
       },
-      (selection) => asLabelList(selection, name),
+      (selection) => asLabelList({ ...selection, matchers: [...selection.matchers, ...more] }, name),
     );
     return yield* sortedTexts(texts);
   }
@@ -214,6 +216,7 @@ export async function respond(
 }
 
 const EVERYTHING: readonly Matcher[] = [{ label: '__name__', op: '!=', value: '' }];
+const OF_HISTOGRAMS: readonly Matcher[] = [{ label: PART_LABEL, op: '=', value: COUNT_PART }];
 
 export function* success(data: unknown, warnings: readonly string[] = []): Work<Uint8Array> {
   const bytes = yield* jsonBytes({ status: 'success', data, ...(warnings.length === 0 ? {} : { warnings }) });

@@ -6,7 +6,8 @@ import type { Clock } from '../../../streams/time/clock.ts';
 import { withDeadline } from '../../../streams/run-work.ts';
 import { reply, type Route } from '../../base/api/http-route.ts';
 import type { QueryPool } from '../../base/api/query-client.ts';
-import { ANY_NAMES, FEDERATE_PATH } from './federate.ts';
+import { PROTOBUF_TYPE } from '../../../core/data/protocols/scrape/protobuf-page.ts';
+import { ANY_NAMES, FEDERATE_PATH, isTextPage, READS_PROTOBUF } from './federate.ts';
 import { errorJson } from './prometheus-api.ts';
 import { timeoutFrom } from './prometheus-parameters.ts';
 import { relayRoute } from '../../base/api/route.ts';
@@ -14,6 +15,7 @@ import { entryOf, routeKeys, splitKey } from '../../base/api/table/routes.ts';
 import { fillPath } from '../../base/api/http-path.ts';
 
 const PREFIX = '/prometheus/api/v1/';
+const PROTOBUF_PAGE = `${PROTOBUF_TYPE}; proto=io.prometheus.client.MetricFamily; encoding=delimited`;
 
 export function askPrometheus(
   pool: QueryPool,
@@ -42,6 +44,7 @@ export function prometheusRoutes(pool: QueryPool, clock: Clock): Route[] {
     try {
       const { status, body } = await askPrometheus(pool, clock, path, parameters, signal);
       if (path !== FEDERATE_PATH || status !== 200) return reply({ status, body });
+      if (!isTextPage(body)) return reply({ status, body, contentType: PROTOBUF_PAGE });
       const names = parameters.has(...ANY_NAMES) ? `version=1.0.0; ${ANY_NAMES.join('=')}` : 'version=0.0.4';
       return reply({ status, body, contentType: `text/plain; ${names}; charset=utf-8` });
     } catch (error) {
@@ -57,7 +60,9 @@ export function prometheusRoutes(pool: QueryPool, clock: Clock): Route[] {
         const [, path] = splitKey(key);
         const parameters = new URLSearchParams([...query, ...(body instanceof URLSearchParams ? body : [])]);
         if (path.startsWith(PREFIX)) return ask(fillPath(path.slice(PREFIX.length), params), parameters, signal);
-        if (String(headers['accept']).includes(ANY_NAMES.join('='))) parameters.set(...ANY_NAMES);
+        const accept = String(headers['accept']);
+        if (accept.includes(ANY_NAMES.join('='))) parameters.set(...ANY_NAMES);
+        if (accept.includes(PROTOBUF_TYPE)) parameters.set(READS_PROTOBUF, 'true');
         return ask(FEDERATE_PATH, parameters, signal);
       }),
     );

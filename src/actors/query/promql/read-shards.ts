@@ -130,7 +130,7 @@ async function readSteps(request: HostSeriesRequest, prefersFiles = false): Prom
 }
 
 async function readWithHistograms(request: HostSeriesRequest): Promise<ShardsResult> {
-  const { shards, selection, selector, reader, pace, signal } = request;
+  const { shards, selection, reader, pace } = request;
   // Only numbers have ranks.
   const mayGroup = selection.grouping?.k === undefined || hasFigure(selection.fn);
   const results = createResults(
@@ -138,19 +138,9 @@ async function readWithHistograms(request: HostSeriesRequest): Promise<ShardsRes
     lastRowsOf(reader, shards),
   );
   const ofHosts = await addHostSeries(request, results);
-  const read: SeriesSet<HostSeries> & Partial<Pick<SampleSet, 'isEstimate'>> = results.listsOnly
-    ? await reader.series(shards, { selector, signal, ...rangeOf(selection) }, pace)
-    : await reader.samples(shards, { selector, signal, ...samplesFor(selection) }, pace);
-  await addWholeSeries(read, results, pace);
-  const isThinned = ofHosts.isEstimate || read.isEstimate?.() === true;
+  const { missingThroughMs, isEstimate } = await addWholeSeries(request, results);
   const series = await runPaced(results.series(), pace);
-  return {
-    series,
-    missingThroughMs: read.missingThroughMs(),
-    isThinned,
-    mayKeep: false,
-    cost: results.cost,
-  };
+  return { series, missingThroughMs, isThinned: ofHosts.isEstimate || isEstimate, mayKeep: false, cost: results.cost };
 }
 
 const NO_COST = { samples: 0, longest: 0 };
@@ -208,7 +198,6 @@ function createResults(selection: Selection, lastRowTime: (host: HostId) => Mill
   const { startMs } = rangeOf(selection);
   let series = 0;
   let values = 0;
-  let waiting = 0;
   /** A group copies the values of a series, so all series are computed in the same arrays. */
   let scratch: Selected | undefined;
   const cost = { ...NO_COST };
@@ -242,15 +231,7 @@ function createResults(selection: Selection, lastRowTime: (host: HostId) => Mill
     cost,
     mayKeep: () => mayKeep,
     hold(samples) {
-      const { hostPartSamplesMax } = limits.promql;
       cost.samples += samples;
-      waiting += samples;
-      if (waiting > hostPartSamplesMax)
-        throw tooMuch(
-          selection,
-          `more than ${hostPartSamplesMax} samples of one host, where each bucket of a histogram counts`,
-          SHORTER,
-        );
       checkLimits();
     },
     *series() {
@@ -263,7 +244,6 @@ function createResults(selection: Selection, lastRowTime: (host: HostId) => Mill
       return 100 + 5 * steps.count;
     },
     *add(host, labels, all) {
-      waiting = 0;
       countSamples(all.times.length);
       if (hasSteps(selection)) {
         const withEnds =
@@ -289,13 +269,12 @@ function samplesFrom(all: Samples, first: number): Omit<SelectedSeries, 'labels'
   return all.histograms === undefined ? samples : { histograms: all.histograms.slice(first), ...samples };
 }
 
-const SHORTER = 'add matchers, or query a shorter time';
-
 function checkSize(selection: Selection, series: number, samples: number, values: number): void {
   const { seriesMax, samplesMax, valuesMax } = limits.promql;
   if (series > seriesMax)
     throw tooMuch(selection, `more than ${seriesMax} series`, 'add matchers, such as instance="…"');
-  if (samples > samplesMax) throw tooMuch(selection, `more than ${samplesMax} samples`, SHORTER);
+  if (samples > samplesMax)
+    throw tooMuch(selection, `more than ${samplesMax} samples`, 'add matchers, or query a shorter time');
   if (values > valuesMax)
     throw tooMuch(
       selection,

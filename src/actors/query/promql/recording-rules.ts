@@ -13,11 +13,12 @@ import { cached } from '../../../core/base/cached.ts';
 import { describeError, invalidArgument, unavailable, VedetteError } from '../../../core/base/errors.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
+import type { NativeHistogram } from '../../../core/data/histograms/native-histogram.ts';
 import { seriesKey } from '../../../core/data/model/names.ts';
 import { fromPromqlLabels } from '../../../core/data/prometheus/series.ts';
 import type { QueryValue } from '../../../core/data/promql/evaluate.ts';
 import { checkHidesNothing, type RecordingRule, recordingRuleKind } from '../../../core/alerts/rules/recording-rule.ts';
-import type { Labels } from '../../../core/data/promql/samples.ts';
+import type { StepSeries } from '../../../core/data/promql/samples.ts';
 import { estimatesIn, isMissingData } from '../../../core/data/promql/warnings.ts';
 import { STALE } from '../../../core/data/series/sample-record.ts';
 import { hostIdFrom, type ReportedSeries } from '../../../core/data/protocols/reported-series.ts';
@@ -162,25 +163,29 @@ function isRepaired(runs: RuleRuns, rule: RecordingRule): boolean {
 
 const keyOf = ({ host, definition }: ReportedSeries): string => `${host} ${seriesKey(definition)}`;
 
+/** A hint about a reset compares a sample with the one before it in its own series. A rule may skip that one, or see a sample twice. */
+const asRecorded = (histogram: NativeHistogram): NativeHistogram =>
+  histogram.resetHint === 'gauge' ? histogram : { ...histogram, resetHint: 'unknown' };
+
 function* seriesOf(
   { name, labels: added, prometheus }: RecordingRule,
   value: QueryValue,
   at: Millis,
 ): Work<ReportedSeries[]> {
   if (value.type !== 'vector' && value.type !== 'scalar') throw invalidArgument('promql', notVector(value.type));
-  const found: readonly { readonly labels: Labels; readonly values: Float64Array }[] =
+  const found: readonly Omit<StepSeries, 'has'>[] =
     value.type === 'vector' ? value.series : [{ labels: {}, values: value.values }];
   const limit = prometheus?.limit ?? 0;
   if (limit > 0 && found.length > limit)
     throw invalidArgument('limit', `exceeded limit of ${limit} with ${found.length} series`);
   const reported = new Map<string, ReportedSeries>();
-  yield* each(found, 1_200, ({ labels, values: [sample = Number.NaN] }) => {
-    if (Number.isNaN(sample) && prometheus === null) return;
+  yield* each(found, 1_200, ({ labels, values: [sample = Number.NaN], histograms: [histogram] = [] }) => {
+    if (Number.isNaN(sample) && histogram === undefined && prometheus === null) return;
     const { host, series } = fromPromqlLabels({ ...labels, ...added, __name__: prometheus?.name ?? name });
     const one = { host: hostIdFrom(host), definition: series, times: [at], values: [sample] };
     if (reported.has(keyOf(one)))
       throw invalidArgument('promql', 'vector contains metrics with the same labelset after applying rule labels');
-    reported.set(keyOf(one), one);
+    reported.set(keyOf(one), histogram === undefined ? one : { histogram: asRecorded(histogram), ...one });
   });
   return [...reported.values()];
 }
@@ -193,7 +198,7 @@ function* markersFor(
 ): Work<ReportedSeries[]> {
   const kept = new Set(yield* mapped(result, 200, keyOf));
   const markers = yield* mapped(last, 200, (one) =>
-    kept.has(keyOf(one)) ? [] : [{ ...one, times: [at], values: [STALE] }],
+    kept.has(keyOf(one)) ? [] : [{ ...one, times: [at], values: [STALE], ...(one.histogram && { histogram: null }) }],
   );
   return markers.flat();
 }

@@ -6,6 +6,7 @@ import { labelOf, sortedLabels } from '../../data/model/names.ts';
 import type { Surroundings } from '../../features/templates/functions.ts';
 import { parseTemplate, type Template } from '../../features/templates/parse.ts';
 import { alertData, renderTemplate } from '../../features/templates/render.ts';
+import type { Value } from '../../features/templates/values.ts';
 import { orError } from '../../base/fields.ts';
 import type { PrometheusFields } from './prometheus-fields.ts';
 import type { Rule } from './rule.ts';
@@ -42,7 +43,7 @@ export const usesExternalLabels = ({ labels, annotations }: PrometheusFields): b
 /** Errors of `surroundings` that are no VedetteError pass through. */
 export function fillIn(
   fields: PrometheusFields,
-  series: { readonly labels: Texts; readonly value: number },
+  series: { readonly labels: Texts; readonly value: Value },
   surroundings: Surroundings,
   externalLabels: Texts = {},
 ): { readonly labels: Texts; readonly annotations: Texts } {

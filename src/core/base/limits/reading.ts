@@ -200,8 +200,13 @@ export const promql = {
    * count toward `heldValuesMax`, and fit into one gRPC message.
    */
   histogramValuesMax: 10_000_000,
-  /** Samples of the parts of one host's native histograms that one selector may read. They are in memory together, and take 500 MB. */
-  hostPartSamplesMax: 32_000_000,
+  /**
+   * The samples of the parts of native histograms that a selector holds at once. They take 256 MB. A host that has more is read in several passes,
+   * and a single histogram that has more is refused. That is a week of 160 buckets with a sample every 7 s.
+   */
+  heldPartSamplesMax: 16_000_000,
+  /** The samples of one native histogram in the range of a selector. Without their buckets, they take about 250 MB. */
+  histogramSamplesMax: 1_000_000,
   /** Different warnings and infos about the parts of one query. Further ones are left out. */
   notesMax: 100,
   /** Characters in all labels of a series to which the query adds one. */

@@ -14,7 +14,7 @@ const STEP_UNITS = 50;
 /** The value of `.` at the top of a template. vedette has no external URL. */
 export const alertData = (
   labels: Readonly<Record<string, string>>,
-  value: number,
+  value: Value,
   external: Readonly<Record<string, string>> = {},
 ): Struct => ({
   fields: new Map<string, Value>([

@@ -21,7 +21,7 @@ export const templateError = (message: string): VedetteError => invalidArgument(
 export const mapOf = (labels: Readonly<Record<string, string>>): ReadonlyMap<string, Value> =>
   new Map(Object.entries(labels).sort(([a], [b]) => (a < b ? -1 : 1)));
 
-export const sampleOf = (labels: Readonly<Record<string, string>>, value: number): Struct => ({
+export const sampleOf = (labels: Readonly<Record<string, string>>, value: Value): Struct => ({
   fields: new Map<string, Value>().set('Labels', mapOf(labels)).set('Value', value),
 });
 

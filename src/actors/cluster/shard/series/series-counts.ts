@@ -1,5 +1,7 @@
 // Counts the active series of shards by their labels in PromQL: those of other programs, and those in the newest rows of agents.
+// Each part of a native histogram counts, as it does for the limits on series.
 import { cached } from '../../../../core/base/cached.ts';
+import { PART_LABEL } from '../../../../core/data/histograms/parts.ts';
 import type { Schema } from '../../../../core/data/model/frame.ts';
 import type { Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
@@ -62,6 +64,7 @@ export class SeriesCounts {
   }
 
   #addLabels(labels: Labels, series: number): void {
-    if (series > 0) for (const [label, value] of Object.entries(labels)) this.addPair(label, value, series);
+    if (series === 0) return;
+    for (const [label, value] of Object.entries(labels)) if (label !== PART_LABEL) this.addPair(label, value, series);
   }
 }
