@@ -123,6 +123,18 @@ export class PartJoiner {
    * @returns null if the parts are not those of one whole histogram.
    */
   join(valueAt: (position: number) => number | undefined): NativeHistogram | null {
+    const values = new Float64Array(this.#parts.length);
+    const has = new Uint8Array(values.length);
+    for (let position = 0; position < values.length; position++) {
+      const value = valueAt(position);
+      values[position] = value ?? 0;
+      has[position] = Number(value !== undefined);
+    }
+    return this.joinRow(values, has, 0);
+  }
+
+  /** Like `join`. @param values one for each name, from `first` on. @param has 1 at the same place if this sample has that part. */
+  joinRow(values: Float64Array, has: Uint8Array, first: number): NativeHistogram | null {
     let shape = 0;
     let count = 0;
     let sum = 0;
@@ -130,8 +142,8 @@ export class PartJoiner {
     let zeroCount = 0;
     let found = 0;
     for (const { position, kind, number } of this.#parts) {
-      const value = valueAt(position);
-      if (value === undefined) continue;
+      if (has[first + position] !== 1) continue;
+      const value = values[first + position] as number;
       found++;
       if (kind === '+') this.#positive.add(number, value);
       else if (kind === '-') this.#negative.add(number, value);
