@@ -16,7 +16,7 @@ async function timesOf({ stage }: Facts, path: string, parameters: Record<string
     return answer;
   });
   return new Map(
-    data.result.map(({ metric, values }) => [metric['instance'], values.map(([time]) => Math.round(time * 1000))]),
+    data.result.map(({ metric, values = [] }) => [metric['instance'], values.map(([time]) => Math.round(time * 1000))]),
   );
 }
 

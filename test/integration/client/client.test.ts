@@ -121,7 +121,7 @@ test('queries take lists, dates and durations, and agree with each other', async
   const { data } = await vedette.promql(query, { time });
   assert.equal(data.resultType === 'vector' && data.result[0]?.value, [time / 1000, String(value)]);
   const range = await vedette.promqlRange('vector(1)', { start: '-1m', step: 30_000 });
-  assert.is(range.data.result[0]?.values.length, 3);
+  assert.is(range.data.result[0]?.values?.length, 3);
   assert.match(await vedette.request('GET /metrics'), '# TYPE');
 });
 
@@ -184,7 +184,7 @@ test('PromQL and alerts are streamed, and continue after the network was cut', a
   let rules: string[] | undefined;
   client
     .watchPromql('1', { windowMs: 4_000, stepMs: 1_000 })
-    .subscribe(({ data }) => (times = data.result[0]?.values.map(([time]) => time * 1000) ?? []));
+    .subscribe(({ data }) => (times = data.result[0]?.values?.map(([time]) => time * 1000) ?? []));
   client.watchAlerts().subscribe(({ alerts }) => (rules = alerts.map(({ rule }) => rule)));
   await until('both have emitted', () => times.length === 5 && rules !== undefined);
   network.pass('http');

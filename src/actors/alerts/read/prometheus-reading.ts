@@ -13,7 +13,13 @@ import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import type { NativeHistogram } from '../../../core/data/histograms/native-histogram.ts';
-import { histogramSize, labelKey, type Labels, labelUnits } from '../../../core/data/promql/samples.ts';
+import {
+  histogramSize,
+  labelKey,
+  type Labels,
+  labelUnits,
+  type StepSeries,
+} from '../../../core/data/promql/samples.ts';
 import { histogramValue } from '../../../core/features/templates/histogram-value.ts';
 import { sampleOf, templateError, type Value } from '../../../core/features/templates/values.ts';
 import { mapped, type Work } from '../../../core/base/work.ts';
@@ -28,6 +34,11 @@ interface Sample {
   readonly histogram: NativeHistogram | undefined;
 }
 
+const firstSample = ({ labels, values, histograms }: StepSeries): Sample => ({
+  labels,
+  value: values[0] ?? Number.NaN,
+  histogram: histograms?.[0],
+});
 const inTemplates = ({ value, histogram }: Sample): Value =>
   histogram === undefined ? value : histogramValue(histogram);
 const unitsOf = (sample: Sample): number =>
@@ -53,13 +64,7 @@ export function createPrometheusReading(
   async function samplesOf(query: string, atMs: Millis) {
     const { series, complete } = await seriesAt(promql, query, atMs);
     const present = series.filter(({ has }) => has[0] === 1);
-    const samples = present.map(
-      ({ labels, values, histograms }): Sample => ({
-        labels,
-        value: values[0] ?? Number.NaN,
-        histogram: histograms?.[0],
-      }),
-    );
+    const samples = present.map(firstSample);
     return { samples, complete };
   }
 

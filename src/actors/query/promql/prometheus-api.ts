@@ -107,10 +107,8 @@ export function createPrometheusApi(promql: Promql, clock: Clock, sources: () =>
       if (metric) parameters.set('match[]', `{__name__=${JSON.stringify(metric)}}`);
       const names = yield* distinct(parameters, '__name__');
       const histograms = new Set(yield* distinct(parameters, '__name__', OF_HISTOGRAMS));
-      const entries = yield* mapped(names.slice(0, limitFrom(parameters, true)), 500, (name) => {
-        const { kind, unit } = fromPromqlLabels({ __name__: name }).series;
-        return [name, [{ type: histograms.has(name) ? 'histogram' : kind, help: '', unit }]] as const;
-      });
+      const describe = (name: string) => [name, [metadataOf(name, histograms)]] as const;
+      const entries = yield* mapped(names.slice(0, limitFrom(parameters, true)), 500, describe);
       return yield* success(Object.fromEntries(entries), warningTexts(warnings));
     },
   };
@@ -217,6 +215,11 @@ export async function respond(
 
 const EVERYTHING: readonly Matcher[] = [{ label: '__name__', op: '!=', value: '' }];
 const OF_HISTOGRAMS: readonly Matcher[] = [{ label: PART_LABEL, op: '=', value: COUNT_PART }];
+
+function metadataOf(name: string, histograms: ReadonlySet<string>) {
+  const { kind, unit } = fromPromqlLabels({ __name__: name }).series;
+  return { type: histograms.has(name) ? 'histogram' : kind, help: '', unit };
+}
 
 export function* success(data: unknown, warnings: readonly string[] = []): Work<Uint8Array> {
   const bytes = yield* jsonBytes({ status: 'success', data, ...(warnings.length === 0 ? {} : { warnings }) });

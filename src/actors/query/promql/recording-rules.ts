@@ -179,7 +179,8 @@ function* seriesOf(
   if (limit > 0 && found.length > limit)
     throw invalidArgument('limit', `exceeded limit of ${limit} with ${found.length} series`);
   const reported = new Map<string, ReportedSeries>();
-  yield* each(found, 1_200, ({ labels, values: [sample = Number.NaN], histograms: [histogram] = [] }) => {
+  yield* each(found, 1_200, ({ labels, values: [sample = Number.NaN], histograms }) => {
+    const histogram = histograms?.[0];
     if (Number.isNaN(sample) && histogram === undefined && prometheus === null) return;
     const { host, series } = fromPromqlLabels({ ...labels, ...added, __name__: prometheus?.name ?? name });
     const one = { host: hostIdFrom(host), definition: series, times: [at], values: [sample] };
