@@ -6,10 +6,19 @@ export interface Answer {
   readonly error?: string;
 }
 type Sample = readonly [time: number, value: string];
+interface Histogram {
+  readonly count: string;
+  readonly sum: string;
+  /** The first item says which bounds belong to the bucket. */
+  readonly buckets?: readonly (readonly [edges: number, lower: string, upper: string, count: string])[];
+}
+type HistogramSample = readonly [time: number, histogram: Histogram];
 interface ResultSeries {
   readonly metric: Readonly<Record<string, string>>;
   readonly value?: Sample;
   readonly values?: readonly Sample[];
+  readonly histogram?: HistogramSample;
+  readonly histograms?: readonly HistogramSample[];
 }
 
 export async function ask(url: string, path: string, parameters: Readonly<Record<string, string>>): Promise<Answer> {
@@ -17,15 +26,25 @@ export async function ask(url: string, path: string, parameters: Readonly<Record
   return (await response.json()) as Answer;
 }
 
-/** The samples by series and time. */
-function samplesOf({ data, error }: Answer): Map<string, string> {
+function* figuresOf({ count, sum, buckets = [] }: Histogram): Iterable<readonly [name: string, value: string]> {
+  yield ['count', count];
+  yield ['sum', sum];
+  for (const [at, bucket] of buckets.entries())
+    for (const [place, name] of ['edges', 'lower bound', 'upper bound', 'count'].entries())
+      yield [`${name} of bucket ${at}`, String(bucket[place])];
+}
+
+/** The samples by series and time. A histogram has an entry for each of its figures. */
+export function samplesOf({ data, error }: Answer): Map<string, string> {
   if (data === undefined) return new Map([['error', error ?? '']]);
   if (data.resultType === 'scalar' || data.resultType === 'string')
     return new Map([[data.resultType, String(data.result)]]);
   const found = new Map<string, string>();
-  for (const { metric, value, values } of data.result as readonly ResultSeries[]) {
+  for (const { metric, value, values, histogram, histograms } of data.result as readonly ResultSeries[]) {
     const name = JSON.stringify(Object.entries(metric).sort(([a], [b]) => (a < b ? -1 : 1)));
     for (const [time, text] of values ?? (value === undefined ? [] : [value])) found.set(`${name} at ${time}`, text);
+    for (const [time, one] of histograms ?? (histogram === undefined ? [] : [histogram]))
+      for (const [figure, text] of figuresOf(one)) found.set(`${name} at ${time}: the ${figure}`, text);
   }
   return found;
 }

@@ -11,10 +11,18 @@ import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
 
 const EVERY_MS = 15_000;
-const ROUNDS = 160;
+export const ROUNDS = 160;
 const HOSTS = [1, 2, 3];
 /** The time of the newest sample. Steps of subqueries fall on samples, too. */
 export const LAST_MS = Math.floor((Date.now() - 60_000) / EVERY_MS) * EVERY_MS;
+
+export const timeOf = (round: number): number => LAST_MS - (ROUNDS - 1 - round) * EVERY_MS;
+
+/** Remote write wants labels sorted by name. */
+export const labelsOf = (labels: Readonly<Record<string, string>>) =>
+  Object.entries(labels)
+    .map(([name, value]) => ({ name, value }))
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
 
 interface Series {
   readonly labels: Readonly<Record<string, string>>;
@@ -50,12 +58,10 @@ function seriesOf(host: number): Series[] {
 
 function writeRequest(): Uint8Array<ArrayBuffer> {
   const timeseries = HOSTS.flatMap(seriesOf).map(({ labels, valueAt }) => ({
-    labels: Object.entries(labels)
-      .map(([name, value]) => ({ name, value }))
-      .sort((a, b) => (a.name < b.name ? -1 : 1)),
+    labels: labelsOf(labels),
     samples: Array.from({ length: ROUNDS }, (_, round) => ({
       value: valueAt(round),
-      timestamp: LAST_MS - (ROUNDS - 1 - round) * EVERY_MS,
+      timestamp: timeOf(round),
     })).flatMap(({ value, timestamp }) => (value === null ? [] : [{ value, timestamp }])),
   }));
   return new Uint8Array(compressSnappy(prometheus.WriteRequest.encode({ timeseries }).finish()));
@@ -87,6 +93,7 @@ export async function startPrometheus(
       `--storage.tsdb.path=${join(directory, 'data')}`,
       `--web.listen-address=127.0.0.1:${port}`,
       '--web.enable-remote-write-receiver',
+      '--enable-feature=native-histograms',
       QUICK_DISCOVERY,
     ],
     { stdio: 'ignore' },
@@ -102,8 +109,9 @@ export async function startPrometheus(
 }
 
 /** @param body a compressed remote write. */
-export async function store(url: string, body = writeRequest()): Promise<void> {
-  const headers = { 'Content-Type': 'application/x-protobuf', 'Content-Encoding': 'snappy' };
+export async function store(url: string, body = writeRequest(), version: 1 | 2 = 1): Promise<void> {
+  const type = `application/x-protobuf${version === 2 ? ';proto=io.prometheus.write.v2.Request' : ''}`;
+  const headers = { 'Content-Type': type, 'Content-Encoding': 'snappy' };
   const response = await fetch(url, { method: 'POST', headers, body });
   assert.ok(response.ok, `${url}: ${response.status} ${await response.text()}`);
 }

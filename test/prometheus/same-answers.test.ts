@@ -12,8 +12,9 @@ import { packageRoot } from '../../src/actors/base/stores/package-root.ts';
 import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
-import { ask, difference } from './answers.ts';
+import { type Answer, ask, difference, samplesOf } from './answers.ts';
 import { grafanaRequests, type GrafanaRequest } from './grafana-requests.ts';
+import { customRequest, exponentialRequest, HISTOGRAM_QUERIES } from './histograms.ts';
 import { QUERIES } from './queries.ts';
 import { LAST_MS, RULES, startPrometheus, store } from './reference.ts';
 
@@ -23,47 +24,74 @@ const program = fileURLToPath(new URL('bin/vedette.mjs', packageRoot));
 let cluster: ClusterProcess;
 let reference: Awaited<ReturnType<typeof startPrometheus>>;
 
+/** @param selector selects the series of the request. */
+async function storeInBoth(selector: string, body?: Uint8Array<ArrayBuffer>, version?: 2): Promise<void> {
+  await store(`${reference.url}/api/v1/write`, body, version);
+  await store(`http://${cluster.http[0]}/prometheus/api/v1/write`, body, version);
+  // A follower may answer, and it applies the samples a moment after their acknowledgement.
+  const newest = { query: selector, time: String(LAST_MS / 1000) };
+  const expected = await ask(reference.url, 'query', newest);
+  for (const address of cluster.http) {
+    const problem = async () => difference(expected, await ask(`http://${address}/prometheus`, 'query', newest));
+    await until(`${address} has the samples`, async () => (await problem()) === '').catch(async () =>
+      assert.is(await problem(), '', selector),
+    );
+  }
+}
+
 test.before(async () => {
   [cluster, reference] = await Promise.all([startCluster(), startPrometheus()]);
   // The alert begins to fire while the queries are compared.
   const rules = join(tempDirectory('rules'), 'rules.yml');
   writeFileSync(rules, RULES);
   execFileSync(process.execPath, [program, 'alerts', 'apply', rules, '--brokers', cluster.brokers.join()]);
-  await store(`${reference.url}/api/v1/write`);
-  await store(`http://${cluster.http[0]}/prometheus/api/v1/write`);
-  // A follower may answer, and it applies the samples a moment after their acknowledgement.
-  const newest = { query: '{job="test"}', time: String(LAST_MS / 1000) };
-  const expected = await ask(reference.url, 'query', newest);
-  for (const address of cluster.http)
-    await until(
-      `${address} has the samples`,
-      async () => difference(expected, await ask(`http://${address}/prometheus`, 'query', newest)) === '',
-    );
+  await storeInBoth('{job="test"}');
 });
 test.after(async () => {
   reference.process.kill();
   await cluster.stop();
 });
 
-test(`${QUERIES.length} queries, each for one moment and for a range`, async () => {
+/** Asks each query for one moment and for a range. @param check returns what is wrong with the answer of Prometheus, or ''. */
+async function differencesOf(
+  queries: readonly string[],
+  check: (expected: Answer) => string = () => '',
+): Promise<string> {
   const last = LAST_MS / 1000;
   // At every third step, samples lie on the edges of ranges.
   const range = { start: String(last - 20 * 60), end: String(last), step: '50' };
   const problems: string[] = [];
-  for (const query of QUERIES)
+  for (const query of queries)
     for (const [path, times] of [
       ['query', { time: String(last + 11) }],
       ['query_range', range],
     ] as const) {
-      if (path === 'query_range' && query.startsWith('"')) continue;
+      if (path === 'query_range' && (query.startsWith('"') || query.endsWith(']'))) continue;
       const [expected, actual] = await Promise.all(
         [reference.url, `${cluster.url}/prometheus`].map((url) => ask(url, path, { query, ...times })),
       );
       assert.ok(expected !== undefined && actual !== undefined);
-      const problem = difference(expected, actual);
-      if (problem !== '') problems.push(`${path} ${query}: ${problem}`);
+      const problem = check(expected) || difference(expected, actual);
+      if (problem !== '') problems.push(`${path} ${query}: ${problem} ${actual.error ?? ''}`);
     }
-  assert.is(problems.join('\n'), '');
+  return problems.join('\n');
+}
+
+test(`${QUERIES.length} queries, each for one moment and for a range`, async () => {
+  assert.is(await differencesOf(QUERIES), '');
+});
+
+/** Two empty answers would be equal, too. */
+function lackOf(expected: Answer): string {
+  const values = [...samplesOf(expected).values()];
+  const isUseful = expected.error === undefined && values.length > 0 && !values.includes('NaN');
+  return isUseful ? '' : `Prometheus has no result, or NaN ${expected.error ?? ''}`;
+}
+
+test(`${HISTOGRAM_QUERIES.length} queries about native histograms`, async () => {
+  await storeInBoth('{job=~"native|classic|both"}', exponentialRequest());
+  await storeInBoth('{job="custom"}', customRequest(), 2);
+  assert.is(await differencesOf(HISTOGRAM_QUERIES, lackOf), '');
 });
 
 /** Returns a copy with sorted fields and series, because their order does not matter. */
