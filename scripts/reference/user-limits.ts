@@ -46,9 +46,10 @@ export const USER_LIMITS: Readonly<Record<string, Readonly<Record<string, string
   'Remote write and OTLP': {
     protocols:
       'requestBytesMax seriesMax pointItemsMax histogramSamplesPerRequestMax histogramBytesMax waitingSamplesMax acknowledgeMs',
+    deltas: 'bucketsMax raisedSamplesMax',
   },
   PromQL: {
-    promql: `lengthMax stepsMax seriesMax valuesMax histogramValuesMax hostPartSamplesMax labelsLengthMax answerValuesMax
+    promql: `lengthMax stepsMax seriesMax valuesMax histogramValuesMax heldPartSamplesMax histogramSamplesMax labelsLengthMax answerValuesMax
       answerBytesMax samplesMax regexSizeMax depthMax deadlineMs atOnce`,
     history: 'samplesMax exactSamplesMax',
   },
