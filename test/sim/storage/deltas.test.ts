@@ -154,6 +154,13 @@ test('small deltas whose totals fill many entries are all added, and a total low
   for (const name of names) assert.equal(since(cluster, at, name).at(-1), [20_000, histogramOf([...wide, 100], 7)]);
 });
 
+test('the empty buckets of a delta do not lower the scale of its total', async () => {
+  const cluster = await started(1, 1, 1);
+  const at = cluster.clock.now() - 60_000;
+  await send(cluster, ONE, exponential(at, at + 10_000, [1.5, 100], 8));
+  assert.equal(since(cluster, at, 'latency').at(-1), [10_000, histogramOf([1.5, 100], 8)]);
+});
+
 test('the totals are exact after crashes, restarts from snapshots, and requests that are repeated in any order', async () => {
   const latency = { networkMs: 2, syncMs: 3 };
   const cluster = createWorld({

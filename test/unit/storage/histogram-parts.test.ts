@@ -8,6 +8,7 @@ import { partOf } from '../../../src/core/data/histograms/parts.ts';
 import { labelsOf } from '../../../src/core/data/prometheus/selector.ts';
 import { prometheus } from '../../../src/core/data/proto/proto.ts';
 import { SeriesBlocks } from '../../../src/core/data/protocols/series-blocks.ts';
+import { STALE } from '../../../src/core/data/series/sample-record.ts';
 import { createRandom } from '../../../src/streams/random.ts';
 import { histogramOf, sentAt } from '../../support/native-histograms.ts';
 import { reportFromRemoteWrite } from '../../support/remote-write.ts';
@@ -45,6 +46,19 @@ test('a histogram comes back as it was sent, with negative values, custom bounds
 test('a schema above 8 is reduced, as in Prometheus', () => {
   const observed = [0.001, 0.99, 1, 1.001, 1.002, 77];
   assert.equal(readBack(send({ wait: [sentAt(1, histogramOf(observed, 12))] }).series), [[histogramOf(observed, 8)]]);
+});
+
+test('a stale marker ends a histogram whatever its count is, but an ordinary NaN as the sum does not', () => {
+  // The OpenTelemetry Collector writes the bits of the marker into the count, too. Only bytes are sure to keep the bits of a NaN.
+  const countsOf = (sumHex: string) => {
+    const histogram = Buffer.from(`0882808080808080f87f19${sumHex}7801`, 'hex');
+    const labels = prometheus.TimeSeries.encode({ labels: [{ name: '__name__', value: 'wait' }] }).finish();
+    const series = Buffer.concat([labels, Buffer.of(0x22, histogram.length), histogram]);
+    const report = reportFromRemoteWrite(Buffer.concat([Buffer.of(0x0a, series.length), series]));
+    return report.series.find(({ definition }) => partOf(definition) === 'count')?.values;
+  };
+  assert.equal(countsOf('020000000000f07f'), [STALE]);
+  assert.equal(countsOf('010000000000f87f'), [Number(0x7ff0000000000002n)]);
 });
 
 test('a histogram that lacks a part is not read', () => {

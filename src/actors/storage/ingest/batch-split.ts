@@ -33,7 +33,7 @@ interface Part {
 const { proposalBytes } = limits.ingest;
 /** The size of a new host's record without its name and labels. */
 const HOST_BYTES = 64;
-/** With a time for each, this many samples fill a quarter of a proposal. */
+/** With a time for each, this many samples fill a quarter of a proposal. It must not be below `recordSamples`, or a histogram could be split. */
 const RECORD_SAMPLES = Math.floor(proposalBytes / 4 / 18);
 
 /** The most that these rows and hosts add to a proposal, with the series of their schemas. */

@@ -31,7 +31,7 @@ export function selectorText(name: string, matchers: readonly Matcher[] = []): s
   return pairs.length === 0 ? name : `${name}{${pairs.join(', ')}}`;
 }
 
-/** A pattern, and not the user's own query. */
+/** The advice shows a typical query. It does not rewrite the user's own. */
 export function rewriteAdvice({ name, base, part, bound }: ClassicName): string {
   const rate = `rate(${selectorText(base)}[5m])`;
   if (part !== 'bucket') return `for rate(${selectorText(name)}[5m]), write histogram_${part}(${rate})`;

@@ -37,7 +37,7 @@ const NONE = new Float64Array(0);
 
 const TABLE_ROWS = 64;
 
-/** The values of all parts at a few times, with a row for each time. Going through one part at a time is twice as fast as taking turns. */
+/** The values of all parts at a few times, with a row for each time. Filling it column by column is twice as fast as row by row. */
 class PartTable {
   readonly values: Float64Array;
   readonly has: Uint8Array;

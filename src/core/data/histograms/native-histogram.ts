@@ -61,3 +61,14 @@ export function withSchemaAtMost(histogram: NativeHistogram, schema: number): Na
   const { positive, negative } = histogram;
   return { ...histogram, schema, positive: coarserBuckets(positive, steps), negative: coarserBuckets(negative, steps) };
 }
+
+/** The number of listed buckets, without the one around zero. */
+export const bucketCount = ({ positive, negative }: NativeHistogram): number =>
+  positive.counts.length + negative.counts.length;
+
+/** Lowers the schema until the buckets are few enough. The result has too many if it has custom buckets, or the lowest schema. */
+export function withBucketsAtMost(histogram: NativeHistogram, most: number): NativeHistogram {
+  let result = histogram;
+  while (bucketCount(result) > most && result.schema > SCHEMA_MIN) result = withSchemaAtMost(result, result.schema - 1);
+  return result;
+}

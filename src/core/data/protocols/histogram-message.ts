@@ -10,15 +10,32 @@ import {
   withSchemaAtMost,
 } from '../histograms/native-histogram.ts';
 import type { prometheus } from '../proto/proto.ts';
+import { isStale } from './stale-marker.ts';
+import { FIXED64, tagOf, WireReader } from './wire-reader.ts';
 
 type Message = prometheus.INativeHistogram;
 
 /** Prometheus reserves finer schemas up to this one, and reduces them to `SCHEMA_MAX`. */
 const RESERVED_SCHEMA_MAX = 52;
 
-/** A sum can be NaN only if something was observed. Otherwise the message is a stale marker. */
-export const isStaleMessage = ({ sum, countInt, countFloat }: Message): boolean =>
-  Number.isNaN(sum) && !countInt && !countFloat;
+export const SUM_TAG = tagOf(3, FIXED64);
+
+/**
+ * The bits of the sum show a stale marker. Its count need not be 0: the OpenTelemetry Collector writes the same bits there. Any other NaN
+ * is a marker only if nothing was observed.
+ * @param bytes the encoded message.
+ */
+export function isStaleMessage({ sum, countInt, countFloat }: Message, bytes: Uint8Array): boolean {
+  if (!Number.isNaN(sum)) return false;
+  if (!countInt && !countFloat) return true;
+  const reader = new WireReader(bytes);
+  while (reader.at < bytes.length) {
+    const tag = reader.varint(bytes.length);
+    if (tag === SUM_TAG) return isStale(reader.view, reader.take(8, bytes.length));
+    reader.skip(tag, bytes.length);
+  }
+  return false;
+}
 
 /** A text says what is wrong with the message, such as `has the schema 99`. */
 export function histogramFromMessage(message: Message): NativeHistogram | string {

@@ -4,7 +4,7 @@ import { cached } from '../../base/cached.ts';
 import type { HostId, Millis } from '../../base/ids.ts';
 import { limits } from '../../base/limits.ts';
 import { addHistograms } from '../histograms/arithmetic.ts';
-import type { NativeHistogram } from '../histograms/native-histogram.ts';
+import { bucketCount, type NativeHistogram } from '../histograms/native-histogram.ts';
 import { PartJoiner, splitHistogram } from '../histograms/parts.ts';
 import type { SeriesDefinition } from '../model/frame.ts';
 import { seriesBytes, seriesFromProto, seriesToProto } from '../model/series-codec.ts';
@@ -34,7 +34,7 @@ export const usableStart = (startMs: Millis, timeMs: Millis): Millis =>
 
 /** The most that a delta takes in a proposal. */
 export function deltaBytes({ host, series, histogram }: Delta): number {
-  const buckets = (histogram?.positive.counts.length ?? 0) + (histogram?.negative.counts.length ?? 0);
+  const buckets = histogram === undefined ? 0 : bucketCount(histogram);
   return 150 + host.length + seriesBytes(series) + 24 * (series.length + buckets);
 }
 

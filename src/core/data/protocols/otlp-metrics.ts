@@ -17,6 +17,7 @@ import { prometheusName } from '../prometheus/names.ts';
 import { opentelemetry } from '../proto/proto.ts';
 import { STALE } from '../series/sample-record.ts';
 import type { Work } from '../../base/work.ts';
+import { withoutEmptyBuckets } from '../histograms/arithmetic.ts';
 import type { Buckets, NativeHistogram } from '../histograms/native-histogram.ts';
 import { checkedHistogram } from './histogram-message.ts';
 import { type Delta, usableStart } from './otlp-deltas.ts';
@@ -259,10 +260,10 @@ const labelsOf = (some: Labels, more: Labels = {}): Labels =>
       .sort(([a], [b]) => (a < b ? -1 : 1)),
   );
 
-/** OTLP numbers a bucket by its lower bound, and Prometheus by its upper one. */
+/** OTLP numbers a bucket by its lower bound, and Prometheus by its upper one. OTLP also lists empty buckets, which must not count toward limits. */
 function indexed(buckets?: opentelemetry.proto.collector.metrics.v1.IBuckets | null): Buckets {
   const counts = buckets?.bucketCounts ?? [];
-  return { indexes: counts.map((_, at) => (buckets?.offset ?? 0) + at + 1), counts };
+  return withoutEmptyBuckets({ indexes: counts.map((_, at) => (buckets?.offset ?? 0) + at + 1), counts });
 }
 
 const nativeOf = (point: opentelemetry.proto.collector.metrics.v1.IIgnoredDataPoint): NativeHistogram => ({

@@ -120,7 +120,7 @@ function readHistogram(bytes: Uint8Array, series: KnownSeries, batch: SampleBatc
   };
   if (bytes.length > histogramBytesMax) return reject(`is larger than ${sizeText(histogramBytesMax)}, the maximum`);
   const message = decodeHistogram(bytes);
-  const histogram = isStaleMessage(message) ? null : histogramFromMessage(message);
+  const histogram = isStaleMessage(message, bytes) ? null : histogramFromMessage(message);
   if (typeof histogram === 'string') return reject(histogram);
   return bytes.length + batch.addHistogram(series, message.timestamp ?? 0, histogram);
 }

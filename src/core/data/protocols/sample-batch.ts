@@ -11,7 +11,7 @@ import { definitionHash } from '../series/definition-map.ts';
 import { isMeasured, STALE } from '../series/sample-record.ts';
 import { sizeText } from '../../base/text/units.ts';
 import { each, mapped, SLICE, sorted, type Work } from '../../base/work.ts';
-import type { NativeHistogram } from '../histograms/native-histogram.ts';
+import { bucketCount, type NativeHistogram } from '../histograms/native-histogram.ts';
 import { COUNT_PART, PART_LABEL, partOf, splitHistogram } from '../histograms/parts.ts';
 import { type Delta, DeltaList } from './otlp-deltas.ts';
 import { type Cause, Refusals } from './refusals.ts';
@@ -241,7 +241,7 @@ export class SampleBatch {
     if (!this.#admits('delta of', first, delta.timeMs, all.length)) return;
     this.#deltas.add(first, { ...delta, series: all.map(({ shared }) => shared.definition) });
     if (delta.histogram === undefined) this.accepted += all.length;
-    else this.#countHistogram(delta.histogram.positive.counts.length + delta.histogram.negative.counts.length);
+    else this.#countHistogram(bucketCount(delta.histogram));
   }
 
   /** Rejects a histogram or a delta that cannot be stored. @param parts the series that it becomes. */

@@ -5,13 +5,8 @@
 //   after it       each stored total again, with the delta
 import type { Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
-import { addHistograms } from '../../../../core/data/histograms/arithmetic.ts';
-import {
-  type NativeHistogram,
-  NO_BUCKETS,
-  SCHEMA_MIN,
-  withSchemaAtMost,
-} from '../../../../core/data/histograms/native-histogram.ts';
+import { addHistograms, emptyHistogram } from '../../../../core/data/histograms/arithmetic.ts';
+import { type NativeHistogram, withBucketsAtMost } from '../../../../core/data/histograms/native-histogram.ts';
 import { COUNT_PART, definitionOfPart, PartJoiner, splitHistogram } from '../../../../core/data/histograms/parts.ts';
 import type { SeriesDefinition } from '../../../../core/data/model/frame.ts';
 import { definitionBytes } from '../../../../core/data/model/series-codec.ts';
@@ -106,24 +101,10 @@ export function samplesOfHistogram(
     put(time, raised);
   }
   put(timeMs, total ?? added);
-  if (hasPaused(counts, span, position)) put(startMs, (total && before) ?? emptyLike(added));
+  if (hasPaused(counts, span, position)) put(startMs, (total && before) ?? emptyHistogram(added));
   return samples;
 }
 
-const emptyLike = (histogram: NativeHistogram): NativeHistogram => ({
-  ...histogram,
-  count: 0,
-  sum: 0,
-  zeroCount: 0,
-  positive: NO_BUCKETS,
-  negative: NO_BUCKETS,
-});
-
 /** An SDK gives a delta with few values the finest scale. Their total would soon have thousands of buckets, and each is a series. */
-function withFewerBuckets(histogram: NativeHistogram, whole: SeriesDefinition): NativeHistogram {
-  const most = Math.min(bucketsMax, partsMaxOf(definitionBytes(whole)) - OTHER_PARTS);
-  let result = histogram;
-  while (result.positive.counts.length + result.negative.counts.length > most && result.schema > SCHEMA_MIN)
-    result = withSchemaAtMost(result, result.schema - 1);
-  return result;
-}
+const withFewerBuckets = (histogram: NativeHistogram, whole: SeriesDefinition): NativeHistogram =>
+  withBucketsAtMost(histogram, Math.min(bucketsMax, partsMaxOf(definitionBytes(whole)) - OTHER_PARTS));

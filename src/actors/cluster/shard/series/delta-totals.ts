@@ -45,7 +45,7 @@ export class DeltaTotals {
   work = 0;
   readonly #ports: Omit<SampleFilterPorts, 'isLogged'>;
   readonly #recent = new Map<StoredSeries, RecentSamples>();
-  /** Those of the last deltas that this leader has added, by their first series and their time. */
+  /** The fingerprints of the deltas that this leader has added lately, by their first series and their time. */
   #fingerprints = new WeakMap<StoredSeries, Map<Millis, number>>();
 
   constructor(ports: Omit<SampleFilterPorts, 'isLogged'>) {

@@ -39,7 +39,7 @@ export function reachedLimit(use: SeriesUse, { perHost, perBroker, bytes, hasSpa
   return use.ofBroker >= perBroker ? 'perBroker' : 'bytes';
 }
 
-/** The limit that keeps the last of so many further series out, or null. */
+/** The limit that `count` more series would exceed, or null. */
 export function limitOfMore(use: SeriesUse, count: number, values: SeriesLimits): LimitName | null {
   if (count === 0) return null;
   return reachedLimit({ ...use, ofHost: use.ofHost + count - 1, ofBroker: use.ofBroker + count - 1 }, values);

@@ -1,10 +1,11 @@
 // What a scrape job wants of histograms.
+import { withoutEmptyBuckets } from '../../histograms/arithmetic.ts';
 import {
-  type Buckets,
-  CUSTOM_SCHEMA,
+  bucketCount,
   type NativeHistogram,
   SCHEMA_MAX,
   SCHEMA_MIN,
+  withBucketsAtMost,
   withSchemaAtMost,
 } from '../../histograms/native-histogram.ts';
 import type { SampleLine } from './exposition.ts';
@@ -43,24 +44,16 @@ export interface HistogramSample extends Omit<SampleLine, 'value'> {
 export const schemaOfFactor = (factor: number): number =>
   factor <= 1 ? SCHEMA_MAX : Math.max(SCHEMA_MIN, Math.min(SCHEMA_MAX, Math.floor(-Math.log2(Math.log2(factor))) + 0));
 
-const used = ({ indexes, counts }: Buckets): Buckets => ({
-  indexes: indexes.filter((_, at) => counts[at] !== 0),
-  counts: counts.filter((count) => count !== 0),
-});
-
 /** Joins buckets until the histogram is within the limits. Returns a text if it cannot get there. */
 export function withinLimits(whole: NativeHistogram, rules: HistogramRules): NativeHistogram | string {
   const { schemaMax, bucketsMax } = rules;
-  let histogram = withSchemaAtMost(
-    { ...whole, positive: used(whole.positive), negative: used(whole.negative) },
-    schemaMax,
-  );
-  for (;;) {
-    const { schema, positive, negative } = histogram;
-    const buckets = positive.counts.length + negative.counts.length;
-    if (buckets <= bucketsMax) return histogram;
-    if (schema === SCHEMA_MIN || schema === CUSTOM_SCHEMA)
-      return `has ${buckets} buckets that cannot be joined; native_histogram_bucket_limit is ${bucketsMax}`;
-    histogram = withSchemaAtMost(histogram, schema - 1);
-  }
+  const used = {
+    ...whole,
+    positive: withoutEmptyBuckets(whole.positive),
+    negative: withoutEmptyBuckets(whole.negative),
+  };
+  const histogram = withBucketsAtMost(withSchemaAtMost(used, schemaMax), bucketsMax);
+  const buckets = bucketCount(histogram);
+  if (buckets <= bucketsMax) return histogram;
+  return `has ${buckets} buckets that cannot be joined; native_histogram_bucket_limit is ${bucketsMax}`;
 }
