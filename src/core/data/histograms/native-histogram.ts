@@ -37,7 +37,7 @@ export const SCHEMA_MAX = 8;
 export const NO_BUCKETS: Buckets = { indexes: [], counts: [] };
 
 /** Joins neighbouring buckets: each step down in the schema makes one of two. */
-export function coarserBuckets(buckets: Buckets, steps: number): Buckets {
+function coarserBuckets(buckets: Buckets, steps: number): Buckets {
   if (steps === 0) return buckets;
   const indexes: number[] = [];
   const counts: number[] = [];
