@@ -41,7 +41,7 @@ async function mistakesInCall(call: string): Promise<string[]> {
 
 /** Those of our scripts, Node.js, Docker, etcd, curl and Helm. */
 const OTHER_FLAGS =
-  'inputs resume node no-opt max-semi-space-size pid force-new-cluster cacert force force-replace network';
+  'inputs resume node no-opt max-semi-space-size pid force-new-cluster cacert force force-replace network enable-feature';
 const ownFlags = (await loadDeclarations()).flatMap(({ flags }) => Object.keys(flags));
 const allFlags = new Set(['help', 'config', ...ownFlags, ...OTHER_FLAGS.split(' ')]);
 

@@ -172,7 +172,11 @@ test('an aggregate that would mix buckets is refused with the query that was mea
       [{ metric: 'pause' }, 'pause{quantile=0.99}'],
     ] as const)
       assert.match((await ask(query, path)).error?.message ?? 'allowed', advice);
+  for (const metric of ['wait_seconds', 'wait_seconds_bucket'])
+    assert.match((await ask({ metric, by: 'series' })).error?.message ?? 'allowed', 'histogram_quantile(0.99');
   for (const query of [
+    { metric: 'wait_seconds_bucket', by: 'series', fn: 'rate' },
+    { metric: 'pause', by: 'series' },
     { metric: 'wait_seconds_bucket{le=0.3*}' },
     { metric: 'wait_seconds_bucket', labels: 'le=0.3' },
     { metric: 'wait_seconds_bucket', by: 'le' },

@@ -86,7 +86,12 @@ for (const cacheBytes of [1e9, 200_000])
   });
 
 test('a wrong histogram costs only itself, and the sender learns why', () => {
-  const custom = { schema: CUSTOM_SCHEMA, positiveSpans: [{ offset: 0, length: 2 }], positiveDeltas: [1, 0] };
+  const custom = {
+    schema: CUSTOM_SCHEMA,
+    countInt: 2,
+    positiveSpans: [{ offset: 0, length: 2 }],
+    positiveDeltas: [1, 0],
+  };
   const tooMany = histogramOf(
     Array.from({ length: 3_000 }, (_, at) => 1.01 ** at),
     8,
@@ -94,6 +99,7 @@ test('a wrong histogram costs only itself, and the sender learns why', () => {
   for (const [wrong, reason] of [
     [{ positiveSpans: [{ offset: 0, length: 2 }] }, 'has spans that do not fit its counts'],
     [{ schema: -5 }, 'use -4 to 8'],
+    [{ ...custom, schema: 0, countInt: 1 }, 'has 2 values in its buckets, but the count 1'],
     [custom, 'io.prometheus.write.v2.Request'],
     [{ ...custom, customValues: [2, 1] }, 'do not ascend'],
     [sentAt(1, tooMany), 'Let the sender use fewer buckets'],

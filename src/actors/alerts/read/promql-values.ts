@@ -9,7 +9,7 @@ import { hostIdFrom } from '../../../core/base/instances.ts';
 import { sortedLabels } from '../../../core/data/model/names.ts';
 import type { QueryValue } from '../../../core/data/promql/evaluate.ts';
 import { type Labels, labelUnits, type StepSeries } from '../../../core/data/promql/samples.ts';
-import { estimatesIn, isMissingData } from '../../../core/data/promql/warnings.ts';
+import { estimatesIn, isMissingData, warningTexts } from '../../../core/data/promql/warnings.ts';
 import type { Work } from '../../../core/base/work.ts';
 import { checkAnswerValues } from '../../query/promql/encode-result.ts';
 import type { Promql, PromqlAnswer } from '../../query/promql/promql.ts';
@@ -82,7 +82,9 @@ export async function queryWarnings(queries: RuleQueries, rule: Rule, now: Milli
   try {
     const { value, warnings } = await queries.query(rule.promql, range, { isRule: true });
     resultSeries(value);
-    return estimatesIn(warnings);
+    // A rule that compares a histogram with a number would never fire.
+    const mistakes = warnings.filter(({ kind }) => kind === 'warning' || kind === 'info');
+    return [...estimatesIn(warnings), ...warningTexts(mistakes)];
   } catch (error) {
     return [`the query fails: ${describeError(error)}`];
   }

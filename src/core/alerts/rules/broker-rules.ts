@@ -195,6 +195,7 @@ export const BROKER_RULES: Entries = {
   },
   'samples-refused': {
     ...isTrue(REFUSING_METRIC),
+    since: 'release-0.7',
     words: 'A broker has refused samples, or a whole request, within 10 min',
     message: 'The brokers have refused {reason}',
     resolved: 'The brokers have refused no more of these samples for 10 minutes',

@@ -58,14 +58,16 @@ function refusal({ fn, metrics }: Request, { metric }: Series, label: string): s
 export function createBucketCheck(request: Request): (series: Series, hostLabels?: Labels) => void {
   const { fn, by, labels } = request;
   // The number of samples means the same for all series.
-  if (fn.kind === 'count' || by.includes('series')) return () => {};
+  // A list of all series mixes none. But its quantiles of a bucket's counter would be taken for those of the observations.
+  const isList = by.includes('series');
+  if (fn.kind === 'count' || (isList && fn.kind !== 'quantile')) return () => {};
   const filters = Object.entries(labels).map(([name, pattern]) => ({ name, matches: matchValues(pattern) }));
   const firsts = new Map<string, string>();
   return (series, hostLabels) => {
     const label = bucketLabelOf(series);
     if (label === null || by.includes(label)) return;
     // The quantiles of a summary are observed values, so their extremes are, too.
-    if (label === 'quantile' && (fn.kind === 'min' || fn.kind === 'max')) return;
+    if (label === 'quantile' && (isList || fn.kind === 'min' || fn.kind === 'max')) return;
     for (const { name, matches } of filters) {
       const value = findLabel(series.labels, name) ?? (hostLabels && (findLabel(hostLabels, name) ?? ''));
       if (value !== undefined && !matches(value)) return;

@@ -61,6 +61,10 @@ export function checkedHistogram(histogram: NativeHistogram): NativeHistogram | 
   const { schema, count, zeroThreshold, zeroCount, positive, negative, bounds } = histogram;
   if ([count, zeroCount, zeroThreshold].concat(positive.counts, negative.counts).some((number) => number < 0))
     return 'has a count or a zero threshold below 0';
+  // The count may be higher, because no bucket has NaN. Counts that are no integers have rounding errors.
+  const inBuckets = positive.counts.concat(negative.counts).reduce((sum, one) => sum + one, zeroCount);
+  if (Number.isInteger(count) && inBuckets >= count + 1 && Number.isSafeInteger(inBuckets))
+    return `has ${inBuckets} values in its buckets, but the count ${count}`;
   if (schema !== CUSTOM_SCHEMA) {
     if (schema < SCHEMA_MIN || schema > RESERVED_SCHEMA_MAX)
       return `has the schema or scale ${schema}; use ${SCHEMA_MIN} to ${SCHEMA_MAX}`;
