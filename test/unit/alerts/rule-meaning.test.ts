@@ -124,8 +124,9 @@ test('the whole copies of all releases keep their values and their meaning, also
   }
 });
 
-test('a new built-in rule waits for a format that no release has', () => {
-  assert.is([...builtInRules.values()].filter(({ since }) => since === null).length, 220);
+test('a new built-in rule waits for a format that no release has, unless it tells of what that format holds back', () => {
+  const others = [...builtInRules.values()].filter(({ name }) => name !== 'samples-refused');
+  assert.is(others.filter(({ since }) => since === null).length, 220);
 });
 
 test('a rule from a PrometheusRule hides nothing', () => {
