@@ -242,7 +242,7 @@ test('an import that was killed continues, and a further one changes nothing', a
 test('the imported native histograms give the answers of Prometheus, and end where they end there', async () => {
   for (const { name } of HISTOGRAM_SERIES)
     for (const offsetMs of OFFSETS_MS) {
-      const expression = `histogram_quantile(0.4, native_${name}) + histogram_sum(native_${name})`;
+      const expression = `histogram_quantile(0.9, native_${name}) + histogram_sum(native_${name})`;
       const answers = [`http://${PROMETHEUS}`, `${cluster.url}/prometheus`].map(async (url) =>
         (await query(url, expression, HISTOGRAMS_MS + offsetMs + 1)).map(({ value }) =>
           Number(value[1]).toPrecision(9),

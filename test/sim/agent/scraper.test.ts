@@ -113,7 +113,11 @@ test('whatever is left out of a page raises an alert, and a repeated sample does
     assert.match(firing(cluster).join(), reason);
     host.service.page = 'a 1\na 1\n';
     await cluster.advance(80_000);
-    assert.equal(firing(cluster), []);
+    // The brokers' own alert lasts for ten minutes.
+    assert.equal(
+      firing(cluster).filter((text) => !text.startsWith('The brokers have refused 1 sample')),
+      [],
+    );
   }
   agent.stop();
 });
