@@ -10,11 +10,14 @@ interface Seeds {
   readonly jobs: number;
 }
 
+/** The model of a life expects every sample to be stored. test/sim/alerts/refused-samples.test.ts has these inhibitions. */
+const ABOUT_REFUSALS = ['refused-scrape', 'lasting-refusal'];
+
 /** For a failing seed, the smallest run is printed as a scenario file. Lives must also reach every built-in inhibition. */
 export async function assertSeedsPass({ first, last, isWorld, jobs }: Seeds): Promise<void> {
   let ran = 0;
   const failures: string[] = [];
-  const unreached = new Set(isWorld ? Object.keys(BUILT_IN_ROWS) : []);
+  const unreached = new Set(isWorld ? Object.keys(BUILT_IN_ROWS).filter((name) => !ABOUT_REFUSALS.includes(name)) : []);
   await fuzzAll({
     first,
     last,

@@ -204,7 +204,9 @@ test('a site is told 40 s after an installation if requests still fail, but not 
   const { cluster, shop, news } = await started();
   shop.changePackage();
   shop.state.siteFailedMs = cluster.clock.now() + 5_000;
-  assert.equal(await news(120), []);
+  assert.equal(await news(300), []);
+  shop.state.siteFailedMs = cluster.clock.now();
+  assert.match((await news(20)).join(), /requests to shop.example on shop fail/);
 });
 
 test("apt's daily look holds its lock, but changes nothing, and gets no time", async () => {

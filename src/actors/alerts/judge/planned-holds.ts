@@ -1,7 +1,7 @@
 // Decides whether a built-in alert stays pending, because its host has announced a change (host-plans.ts).
 //
 // Invariants
-//   1. No alert waits for longer than `alerts.plannedMs`, however many changes follow each other.
+//   1. No alert waits for longer than `alerts.plannedMs`, however many changes follow each other. The exception is a site whose requests have stopped failing.
 //   2. Only an alert that has not fired can wait.
 //   3. When the change has ended, an alert fires before the limit only on evidence that the failure has outlasted the change.
 import { type Alert, type Hold, hostOrSubject } from '../../../core/alerts/alert-log.ts';
@@ -71,6 +71,16 @@ export function createPlannedHolds(ports: AlertContext, plans: HostPlans): Plann
     return hold?.kind !== 'planned' || leftMs <= 0 ? [] : [{ ...hold, untilMs: clock.now() + leftMs }];
   }
 
+  /** A quiet site takes minutes to prove that it works again. If it is broken, its next request fails, and ends this wait. */
+  function whileCalm(
+    { hold, beganMs }: Parameters<PlannedHold>[1],
+    calmMs = Number.POSITIVE_INFINITY,
+  ): Hold | undefined {
+    const { afterEndMs, calmSiteMs } = limits.hostChanges;
+    if (hold?.kind !== 'planned' || calmMs < afterEndMs || !Number.isFinite(calmMs)) return undefined;
+    return { ...hold, untilMs: Math.round(beganMs + calmSiteMs) };
+  }
+
   function explains(change: PlannedChange, rule: Rule, { subject, beganMs }: Parameters<PlannedHold>[1]): boolean {
     if (watchesOffline(rule)) return beganMs <= change.silentUntilMs;
     const check = isAboutCheck(rule) ? ports.checks().get(subject)?.check : undefined;
@@ -95,6 +105,8 @@ export function createPlannedHolds(ports: AlertContext, plans: HostPlans): Plann
   return (rule, alert, heldMs, calmMs) => {
     const limitMs = plans.limitMs();
     if (!rule.isBuiltIn || rule.forMs >= limitMs) return undefined;
+    const calm = whileCalm(alert, calmMs);
+    if (calm !== undefined) return calm;
     const all = plans.hosts().size === 0 ? [] : changesOf(rule, hostOrSubject(alert));
     const holds = all
       .filter((one) => explains(one, rule, alert))

@@ -39,6 +39,8 @@ export const hostChanges = {
   plannedMs: 3 * 60_000,
   /** What is still down so long after the end of a boot or an installation is told. */
   afterEndMs: 40_000,
+  /** The alert of a site that has failed during such a change waits at most this long while no further request fails. */
+  calmSiteMs: 15 * 60_000,
   /** After a boot, an agent asks systemd this often whether it has ended, for at most `loopMs`. */
   bootedEveryMs: 3_000,
   /** The announcements that a cluster keeps, and that a broker stores at a time. The oldest are deleted, and agents try again. */
