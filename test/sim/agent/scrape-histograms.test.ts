@@ -14,7 +14,7 @@ import type { AgentId, HostId } from '../../../src/core/base/ids.ts';
 import { limits } from '../../../src/core/base/limits.ts';
 import { CUSTOM_SCHEMA, type NativeHistogram } from '../../../src/core/data/histograms/native-histogram.ts';
 import { prometheus, vedette } from '../../../src/core/data/proto/proto.ts';
-import { histogramFromMessage, isStaleMessage } from '../../../src/core/data/protocols/histogram-message.ts';
+import { histogramFromMessage } from '../../../src/core/data/protocols/histogram-message.ts';
 import { createRandom } from '../../../src/streams/random.ts';
 import { createVirtualClock } from '../../../src/streams/time/virtual-clock.ts';
 import { memoryConfigFiles } from '../../support/config-files.ts';
@@ -72,7 +72,7 @@ function store(body: Uint8Array, stored: Stored, times: Record<string, number>):
     const series = own.join().replace('__name__=', '');
     for (const { value } of samples ?? []) stored[series] = Number.isNaN(value) ? 'stale' : (value ?? 0);
     for (const message of histograms ?? [])
-      stored[series] = isStaleMessage(message) ? 'stale histogram' : histogramFromMessage(message);
+      stored[series] = Number.isNaN(message.sum) ? 'stale histogram' : histogramFromMessage(message);
     times[series] = (samples?.[0] ?? histograms?.[0])?.timestamp ?? 0;
   }
 }

@@ -12,7 +12,7 @@ import type { SeriesDefinition } from '../../../src/core/data/model/frame.ts';
 import type { WriteFilter } from '../../../src/core/data/protocols/encode-write-request.ts';
 import type { NativeHistogram } from '../../../src/core/data/histograms/native-histogram.ts';
 import { prometheus } from '../../../src/core/data/proto/proto.ts';
-import { histogramFromMessage, isStaleMessage } from '../../../src/core/data/protocols/histogram-message.ts';
+import { histogramFromMessage } from '../../../src/core/data/protocols/histogram-message.ts';
 import { STALE, timeAt } from '../../../src/core/data/series/sample-record.ts';
 import { HISTOGRAM_SERIES } from '../../support/histogram-chunks.ts';
 import { histogramOf, sentAt } from '../../support/native-histograms.ts';
@@ -50,7 +50,7 @@ function received({ bodies }: { readonly bodies: readonly Buffer[] }): Record<st
       ...(samples ?? []).map(({ timestamp, value }) => [timestamp, value]),
       ...((histograms ?? []) as prometheus.INativeHistogram[]).map((one) => [
         one.timestamp,
-        isStaleMessage(one) ? null : histogramFromMessage(one),
+        Number.isNaN(one.sum) ? null : histogramFromMessage(one),
       ]),
     );
   return all;

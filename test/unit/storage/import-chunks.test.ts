@@ -9,7 +9,7 @@ import { copySlice, exitCodeOf, type SliceCopy, type Tally } from '../../../src/
 import { openPrometheus } from '../../../src/cli/prometheus/systems.ts';
 import { crc32c } from '../../../src/core/base/crc32c.ts';
 import { prometheus } from '../../../src/core/data/proto/proto.ts';
-import { histogramFromMessage, isStaleMessage } from '../../../src/core/data/protocols/histogram-message.ts';
+import { histogramFromMessage } from '../../../src/core/data/protocols/histogram-message.ts';
 import {
   CHUNKS_START_MS as START,
   HISTOGRAM_CHUNKS,
@@ -53,7 +53,10 @@ async function imported(chunks: Chunks = [], given: Partial<SliceCopy> = {}) {
       samples.push([(timestamp ?? 0) - START, value]);
     const histograms = timeseries.flatMap((series) => series.histograms ?? []);
     for (const message of histograms)
-      samples.push([(message.timestamp ?? 0) - START, isStaleMessage(message) ? null : histogramFromMessage(message)]);
+      samples.push([
+        (message.timestamp ?? 0) - START,
+        Number.isNaN(message.sum) ? null : histogramFromMessage(message),
+      ]);
     return { stored: 0, histograms: histograms.length, rejected: 0 } as never;
   }
   const passes = [{ patterns: {}, removed: {} }];
