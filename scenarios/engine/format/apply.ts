@@ -29,8 +29,9 @@ const STAND_INS: readonly (readonly [field: RegExp, value: unknown])[] = [
   [/(?:server|hello|key|token|secret|password|username|credentials)$/, 'unknown'],
 ];
 
-function fillIn(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(fillIn);
+/** @param isListed true within a list of receivers, as in an alertmanager.yml. Those are checked like real ones, so their URLs hide nothing. */
+function fillIn(value: unknown, isListed: boolean): unknown {
+  if (Array.isArray(value)) return value.map((item) => fillIn(item, isListed));
   if (!isObject(value)) return value;
   const fields = Object.entries(value).map(([field, item]) => {
     const text = [item].flat().find((one) => typeof one === 'string' && VARIABLE.test(one)) as string | undefined;
@@ -39,7 +40,8 @@ function fillIn(value: unknown): unknown {
     const isUnknown = isInFile || (text !== undefined && !(field === 'url' && isHttp(text) && !text.includes('{{')));
     const name = field.replace(/_file$/, '');
     const standIn = isUnknown ? STAND_INS.find(([pattern]) => pattern.test(name))?.[1] : undefined;
-    if (standIn === undefined) return [field, field === 'match' ? item : fillIn(item)];
+    if (standIn === undefined) return [field, field === 'match' ? item : fillIn(item, isListed)];
+    if (isListed && typeof standIn === 'string') return [name, standIn.replace('…', 'unknown')];
     return [name, name === 'url' && value['kind'] === 'email' ? 'smtp://example.invalid/…' : standIn];
   });
   return Object.fromEntries(fields);
@@ -49,7 +51,7 @@ function fillIn(value: unknown): unknown {
 export function withoutSecrets(content: unknown): unknown {
   if (!isObject(content)) return content;
   const sections = Object.entries(content).filter(([name]) => name === 'global' || name === 'receivers');
-  return { ...content, ...(fillIn(Object.fromEntries(sections)) as object) };
+  return { ...content, ...(fillIn(Object.fromEntries(sections), Array.isArray(content['receivers'])) as object) };
 }
 
 /** A heartbeat gets no alerts, so it is left out. */
