@@ -10,7 +10,8 @@ import { readNumber } from '../../../src/core/data/protocols/scrape/exposition.t
 import { readShortNumber } from '../../../src/core/data/protocols/scrape/short-number.ts';
 import { ONLY_CLASSIC } from '../../../src/core/data/protocols/scrape/histogram-rules.ts';
 import { KnownSeries } from '../../../src/core/data/protocols/scrape/known-series.ts';
-import { endSeries, type PageRules, Scrape } from '../../../src/core/data/protocols/scrape/scrape.ts';
+import { endSeries, Scrape } from '../../../src/core/data/protocols/scrape/scrape.ts';
+import type { PageRules } from '../../../src/core/data/protocols/scrape/scrape-options.ts';
 import { SeriesBlocks } from '../../../src/core/data/protocols/series-blocks.ts';
 import { STALE } from '../../../src/core/data/series/sample-record.ts';
 import { createRandom, type Random } from '../../../src/streams/random.ts';

@@ -4,7 +4,8 @@ import { test } from 'uvu';
 import { limits } from '../../../src/core/base/limits.ts';
 import { prometheus } from '../../../src/core/data/proto/proto.ts';
 import { KnownSeries } from '../../../src/core/data/protocols/scrape/known-series.ts';
-import { Scrape, type ScrapeOptions } from '../../../src/core/data/protocols/scrape/scrape.ts';
+import { Scrape } from '../../../src/core/data/protocols/scrape/scrape.ts';
+import type { ScrapeOptions } from '../../../src/core/data/protocols/scrape/scrape-options.ts';
 import { finish } from '../../../src/core/base/work.ts';
 
 const NOW = 1_800_000_000_000;

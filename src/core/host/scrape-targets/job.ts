@@ -4,7 +4,7 @@ import type { Millis } from '../../base/ids.ts';
 import { limits } from '../../base/limits.ts';
 import { type HistogramRules, schemaOfFactor } from '../../data/protocols/scrape/histogram-rules.ts';
 import { acceptOfProtobuf, PROTOBUF_ACCEPT } from '../../data/protocols/scrape/protobuf-page.ts';
-import type { PageRules } from '../../data/protocols/scrape/scrape.ts';
+import type { PageRules } from '../../data/protocols/scrape/scrape-options.ts';
 import { durationText } from '../../base/text/units.ts';
 import type { Fields, Place } from './config-fields.ts';
 import { type HttpSettings, readHttpSettings } from './http-settings.ts';

@@ -4,7 +4,7 @@ import { limits } from '../../../base/limits.ts';
 import type { PromqlType } from '../../prometheus/series.ts';
 import { sizeText } from '../../../base/text/units.ts';
 import { boundText, readSeries } from './exposition.ts';
-import type { Shaped } from './scrape.ts';
+import type { Shaped } from './scrape-options.ts';
 
 /** A name or a value of a label. All series of a service share it. */
 export interface Word {
