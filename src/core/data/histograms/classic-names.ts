@@ -1,5 +1,6 @@
 // A classic histogram `x` has the series `x_bucket`, `x_count` and `x_sum`, and a native one only `x`. This file finds the selectors of a
 // query that miss a native histogram for that reason, and says what to write instead.
+import { matchersText } from '../promql/format.ts';
 import type { Matcher } from '../promql/syntax.ts';
 
 export interface ClassicName {
@@ -22,14 +23,8 @@ export function classicName(name: string, bound?: string): ClassicName | null {
   return base === undefined ? null : { name, base, part: part as ClassicName['part'], bound };
 }
 
-const PLAIN_NAME = /^[A-Za-z_:][\w:]*$/;
-
-export function selectorText(name: string, matchers: readonly Matcher[] = []): string {
-  const quoted = (text: string) => (/^[A-Za-z_]\w*$/.test(text) ? text : JSON.stringify(text));
-  const pairs = matchers.map(({ label, op, value }) => quoted(label) + op + JSON.stringify(value));
-  if (!PLAIN_NAME.test(name)) return `{${[JSON.stringify(name), ...pairs].join(', ')}}`;
-  return pairs.length === 0 ? name : `${name}{${pairs.join(', ')}}`;
-}
+export const selectorText = (name: string, matchers: readonly Matcher[] = []): string =>
+  matchersText([{ label: '__name__', op: '=', value: name }, ...matchers]);
 
 /** The advice shows a typical query. It does not rewrite the user's own. */
 export function rewriteAdvice({ name, base, part, bound }: ClassicName): string {

@@ -23,7 +23,7 @@ const isPlain = (name: string): boolean => /^[A-Za-z_:][\w:]*$/.test(name);
 const labelText = (name: string): string => (/^[A-Za-z_]\w*$/.test(name) ? name : JSON.stringify(name));
 const listText = (names: readonly string[]): string => `(${names.map(labelText).join(', ')})`;
 
-function selectorText(matchers: readonly Matcher[]): string {
+export function matchersText(matchers: readonly Matcher[]): string {
   const named = matchers.find(({ label, op, value }) => label === '__name__' && op === '=' && isPlain(value));
   const others = matchers
     .filter((matcher) => matcher !== named)
@@ -61,9 +61,9 @@ export function formatPromql(expr: Expr): string {
     case 'unary':
       return `${expr.op}${formatPromql(expr.expr)}`;
     case 'selector':
-      return `${selectorText(expr.matchers)}${shiftText(expr)}`;
+      return `${matchersText(expr.matchers)}${shiftText(expr)}`;
     case 'range':
-      return `${selectorText(expr.selector.matchers)}[${durationText(expr.rangeMs)}]${shiftText(expr.selector)}`;
+      return `${matchersText(expr.selector.matchers)}[${durationText(expr.rangeMs)}]${shiftText(expr.selector)}`;
     case 'subquery': {
       const step = expr.stepMs === null ? '' : durationText(expr.stepMs);
       return `${formatPromql(expr.expr)}[${durationText(expr.rangeMs)}:${step}]${shiftText(expr)}`;

@@ -60,7 +60,7 @@ export function samplesOfNumbers(
 
 /**
  * @param parts all that the histograms of the series have in memory, by their names.
- * @returns null if it would change too many samples, or a later histogram is not whole.
+ * @returns null if it would change too many samples, or a total around a late delta is not whole.
  */
 export function samplesOfHistogram(
   whole: SeriesDefinition,
@@ -92,6 +92,8 @@ export function samplesOfHistogram(
   }
 
   const before = totalAt(beforeMs);
+  // Without the total before it, a late delta would look like a reset.
+  if (before === null && position > 0 && position < counts.times.length) return null;
   const total = before && addHistograms(before, added);
   // The newest histogram comes first. Its parts give the order of the schema, which then stays the same from one delta to the next.
   for (const time of counts.times.slice(counts.positionOf(timeMs + 1)).reverse()) {

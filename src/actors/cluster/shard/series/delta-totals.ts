@@ -73,7 +73,8 @@ export class DeltaTotals {
       ? samplesOfHistogram(whole, parts, histogram, span)
       : samplesOfNumbers(columns, values, span);
     const added = samples && this.#take(host, samples);
-    if (added === null) return refusal(delta, 'too many later samples would change');
+    if (added === null)
+      return refusal(delta, 'too many later samples would change, or those around it have left memory');
     if (added.record !== undefined) this.#remember(delta, timeMs);
     return added;
   }
