@@ -11,7 +11,12 @@ import { describeError, VedetteError } from '../../core/base/errors.ts';
 import { orError } from '../../core/base/fields.ts';
 import { hostIdFrom } from '../../core/base/instances.ts';
 import { finish } from '../../core/base/work.ts';
-import { type ClassicSelector, onlyNativeQuery, rewriteAdvice } from '../../core/data/histograms/classic-names.ts';
+import {
+  type ClassicSelector,
+  onlyNativeQuery,
+  rewriteAdvice,
+  selectorText,
+} from '../../core/data/histograms/classic-names.ts';
 import { COUNT_PART, PART_LABEL } from '../../core/data/histograms/parts.ts';
 import type { Labels } from '../../core/data/model/labels.ts';
 import { matchHosts } from '../../core/data/model/own-hosts.ts';
@@ -89,6 +94,16 @@ function sourcesText(sources: readonly Labels[]): string {
   return [...names].sort().slice(0, SOURCES_SHOWN).join(', ') + more;
 }
 
+/** Right after an upgrade, the classic series of a source still look current. So nothing can be said about a new histogram. */
+async function checkAge(ask: AskBrokers, base: string): Promise<Finding[]> {
+  const sources = (offset: string) => `count by (job, instance) (histogram_count(${selectorText(base)}${offset}))`;
+  const query = `${sources('')} unless ${sources(' offset 1m')}`;
+  const { data } = await ask('GET /prometheus/api/v1/query', { query: { query } });
+  if (data.result.length === 0) return [];
+  const text = `the native histogram ${base} is too new to tell which rules and panels miss it`;
+  return [{ about, state: 'warning', text, advice: 'Run this again in two minutes.' }];
+}
+
 /** None is `bad`, because the exit code of `doctor` says whether vedette itself works. */
 export async function checkHistograms(ask: AskBrokers, nowMs = Date.now()): Promise<Finding[]> {
   const { data } = await ask('GET /prometheus/api/v1/label/{name}/values', {
@@ -119,11 +134,14 @@ export async function checkHistograms(ask: AskBrokers, nowMs = Date.now()): Prom
   }
 
   const findings: Finding[] = [];
-  for (const use of [...(await usesInRules(ask)), ...(await usesInDashboards(ask))]) {
+  const uses = [...(await usesInRules(ask)), ...(await usesInDashboards(ask))];
+  for (const use of uses) {
     const unchecked = (error: unknown): Finding[] => [
       { about, state: 'warning', text: `${use.title} was not checked: ${describeError(error)}` },
     ];
     findings.push(...(await check(use).catch(unchecked)));
   }
+  const used = new Set(uses.flatMap(({ selectors }) => selectors.map(({ base }) => base)));
+  for (const base of used) if (natives.has(base)) findings.push(...(await checkAge(ask, base)));
   return findings.length > 0 ? findings : [{ about, state: 'ok', text: 'no rule or panel misses a native histogram' }];
 }

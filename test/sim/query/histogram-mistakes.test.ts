@@ -113,7 +113,9 @@ test('in a mixed fleet rules go on, and doctor names what misses the source that
   });
   assert.equal(await doctor(), []);
   sendNative(both, { keepsClassic: true });
-  assert.equal(await news(2 * MINUTE), ['Busy api firing', 'Busy db firing']);
+  const early = await news(30_000);
+  assert.match((await doctor())[0]?.text ?? '', 'the native histogram wait_seconds is too new');
+  assert.equal([...early, ...(await news(90_000))], ['Busy api firing', 'Busy db firing']);
   assert.is((await doctor())[0]?.state, 'ok');
 
   sendNative(api);

@@ -30,7 +30,8 @@ export const selectorText = (name: string, matchers: readonly Matcher[] = []): s
 export function rewriteAdvice({ name, base, part, bound }: ClassicName): string {
   const rate = `rate(${selectorText(base)}[5m])`;
   if (part !== 'bucket') return `for rate(${selectorText(name)}[5m]), write histogram_${part}(${rate})`;
-  if (bound === undefined) return `for a quantile, write histogram_quantile(0.99, sum(${rate})), without "by (le)"`;
+  if (bound === undefined)
+    return `for a quantile, write histogram_quantile(0.99, sum(${rate})), without "by (le)", and with your own quantile and range`;
   return `for the share up to ${bound}, write histogram_fraction(-Inf, ${bound}, sum(${rate}))`;
 }
 
