@@ -17,7 +17,8 @@ async function neededSteps(all: readonly number[], fails: Fails): Promise<readon
   // If two steps each cause the failure, neither seems needed. Then they are left out one by one, the last first.
   let kept = (await fails(needed)) ? needed : all;
   for (const step of kept.toReversed()) if (await fails(except(kept, step))) kept = except(kept, step);
-  return kept;
+  // An expected alert also fails without any step, because then nothing raises it.
+  return kept.length > 0 ? kept : needed;
 }
 
 /**

@@ -33,4 +33,8 @@ test('no step is blamed for what fails anyway', async () => {
   assert.match(await causeIf(() => true), 'cause: none of the steps');
 });
 
+test('a step that spoils what another step should bring about is named', async () => {
+  assert.match(await causeIf((raises, _, delays) => !raises || delays), 'the failure needs step 3 ');
+});
+
 test.run();
