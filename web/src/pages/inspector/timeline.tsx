@@ -88,10 +88,14 @@ export function Timeline(props: {
 
   const elections = createMemo(() => electionsOf(props.tracks, props.source.messages()));
   const election = () => elections().findLast((one) => rangeAround(one)[0] <= (props.instant ?? Infinity));
-  /** Zooms to an election when its instant is picked. In a live cluster, its votes may arrive later. */
-  const elected = createMemo(() => elections().find(({ at }) => at === props.instant), undefined, {
-    equals: (a, b) => String(a?.range) === String(b?.range),
-  });
+  /** Zooms to an election when its instant is picked. It needs votes: a recording begins with a leader, and in a live cluster, they may arrive later. */
+  const elected = createMemo(
+    () => elections().find(({ at, rounds }) => at === props.instant && rounds.length > 0),
+    undefined,
+    {
+      equals: (a, b) => String(a?.range) === String(b?.range),
+    },
+  );
   createEffect(on(elected, (one) => one && setChosenRange(rangeAround(one))));
 
   function around(what: Stop): readonly [back: number | undefined, forward: number | undefined] {
