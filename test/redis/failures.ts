@@ -2,8 +2,8 @@
 // must report the problem. Within a minute after Redis is back, it must have all rows of its TTL again. Each kind of deployment has its own
 // test file, so that no file is much longer than the others.
 //
-// With PAST_HOSTS=100, the cluster has 100 hosts with rows for nearly the whole TTL, and the printed times of recovery are those of
-// docs/benchmarks.md. To run only some failures, name them:
+// With PAST_HOSTS=100, the cluster has 100 hosts with rows for nearly the whole TTL, and the times of recovery are printed.
+// To run only some failures, name them:
 // ONLY='frozen|killed' npm test -- test/redis/cluster-failures
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
