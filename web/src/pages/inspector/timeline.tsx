@@ -15,6 +15,10 @@ const NARROWEST_MS = 2;
 /** The speeds of playback. The slow ones let users follow an election. */
 const SPEEDS = [0.01, 0.1, 1, 10] as const;
 
+/** The leader with which a recording begins has no votes, and so no election to show. */
+const wonAt = (elections: readonly Election[], instant: number | null): Election | undefined =>
+  elections.find(({ at, rounds }) => at === instant && rounds.length > 0);
+
 /** The view of an election has room on both sides of its messages. */
 function rangeAround({ range: [from, to] }: Election): Range {
   const margin = Math.max(NARROWEST_MS / 2, (to - from) / 5);
@@ -88,14 +92,10 @@ export function Timeline(props: {
 
   const elections = createMemo(() => electionsOf(props.tracks, props.source.messages()));
   const election = () => elections().findLast((one) => rangeAround(one)[0] <= (props.instant ?? Infinity));
-  /** Zooms to an election when its instant is picked. It needs votes: a recording begins with a leader, and in a live cluster, they may arrive later. */
-  const elected = createMemo(
-    () => elections().find(({ at, rounds }) => at === props.instant && rounds.length > 0),
-    undefined,
-    {
-      equals: (a, b) => String(a?.range) === String(b?.range),
-    },
-  );
+  /** Zooms to an election when its instant is picked. In a live cluster, its votes may arrive later. */
+  const elected = createMemo(() => wonAt(elections(), props.instant), undefined, {
+    equals: (a, b) => String(a?.range) === String(b?.range),
+  });
   createEffect(on(elected, (one) => one && setChosenRange(rangeAround(one))));
 
   function around(what: Stop): readonly [back: number | undefined, forward: number | undefined] {
