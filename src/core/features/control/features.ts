@@ -30,7 +30,7 @@ export const REQUIRED_FEATURES = [
 ] as const;
 
 /** Each names all that its release adds to the control group, such as rules, fields and documents that the release before would refuse. */
-export const FEATURES = [...REQUIRED_FEATURES, 'release-0.7'] as const;
+export const FEATURES = [...REQUIRED_FEATURES, 'release-0.7', 'release-0.8'] as const;
 export type Feature = (typeof FEATURES)[number];
 
 export const isFeature = (name: unknown): name is Feature => FEATURES.some((feature) => feature === name);
