@@ -36,7 +36,7 @@ async function upgradeFrom(release: string): Promise<void> {
   const disk = diskWith(world, before.files);
   let dataUsed = 0.1;
   // The formats that older releases lack cannot be held.
-  world.start(id, { disk, holdsFormats: release >= '0.6.0' });
+  world.start(id, { disk, holdsFormats: release >= '0.7.0' });
   for (const host of ['db-1', 'db-2']) await startHost(join(HERE, '../..'), world, host, () => dataUsed);
   await world.until('the broker is ready', allReady(world));
   await world.advance(30_000);

@@ -221,7 +221,7 @@ test('--hold-formats refuses the directory of 0.1.0, and changes no file', async
   const started = stage.startBroker(stage.at(THIS_CHECKOUT, NOW), data, '--hold-formats');
   await assert.rejects(
     started.then((broker) => broker.stop()),
-    /lacks formats of release 0\.6\.0/,
+    /lacks formats of release 0\.7\.0/,
   );
   assert.deepEqual(files(), before);
 });

@@ -46,7 +46,7 @@ for (const release of RELEASES.slice(RELEASES.indexOf('0.4.0'))) {
   });
 
   test(`after the first start, the alerts of ${release} stay as they are, and nothing is sent`, async () => {
-    world.start(id, { disk, holdsFormats: release >= '0.6.0' });
+    world.start(id, { disk, holdsFormats: release >= '0.7.0' });
     startScraping(world, failing);
     await world.until('the broker is ready', allReady(world));
     await world.advance(2 * MINUTE);

@@ -28,7 +28,7 @@ for (const release of RELEASES.slice(RELEASES.indexOf('0.5.0')))
     const id = world.ids[0] as BrokerId;
     const disk = diskWith(world, files);
     let isFailing = true;
-    world.start(id, { disk, holdsFormats: release >= '0.6.0' });
+    world.start(id, { disk, holdsFormats: release >= '0.7.0' });
     await startSites(join(HERE, '../..'), world, () => isFailing);
     await world.until('the broker is ready', allReady(world));
     await world.advance(90_000);

@@ -39,14 +39,9 @@ export function createKnownTokens(ports: KnownTokensPorts): Tokens & { stop(): v
     const brokers = pool.brokers.filter(({ httpAddress }) => httpAddress !== '');
     const broker = brokers[turn % brokers.length];
     if (broker === undefined) return false;
-    const query = latest === null ? '' : `&version=${latest.version}${isLong() ? '&long=true' : ''}`;
+    const query = latest === null ? '' : `?version=${latest.version}${isLong() ? '&long=true' : ''}`;
     const waitMs = isLong() ? limits.access.longestPollMs : 0;
-    const { status, body } = await fetchJson(
-      broker.httpAddress,
-      `/api/v1/tokens/known?people=true${query}`,
-      undefined,
-      waitMs,
-    );
+    const { status, body } = await fetchJson(broker.httpAddress, `/api/v1/tokens/known${query}`, undefined, waitMs);
     areRefused = REFUSALS.has(status);
     if (areRefused) warn(REFUSED_DASHBOARD);
     if (status !== OK) return false;

@@ -68,10 +68,6 @@ export const receiverKind = documentKind({
     refuseUnclearZone(receiver.rotation?.zone, undefined, 'rotation.zone');
     return withFormerKeys(receiver, before);
   },
-  formats: ({ groupBy = [] }: Receiver) =>
-    groupBy.some((label) => /\s/.test(label))
-      ? [{ feature: 'release-0.7', field: 'groupBy', what: 'a label with a space in groupBy' }]
-      : [],
   shown: shownReceiver,
   secrets: receiverSecrets,
 });

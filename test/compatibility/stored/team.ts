@@ -122,7 +122,7 @@ export async function teamDocumentsOf({ api }: Broker): Promise<Item> {
   const documents = {
     provider: await json(`${api}/login/provider`),
     proxy: await json(`${api}/login/proxy`),
-    hashes: Object.fromEntries((await list('tokens/known?people=true', 'tokens')).map(({ id, hash }) => [id, hash])),
+    hashes: Object.fromEntries((await list('tokens/known', 'tokens')).map(({ id, hash }) => [id, hash])),
     checks: (await list('checks', 'checks')).map(checkOf),
     statusPages: (await list('status-pages', 'status-pages')).map((page) =>
       pick(page, 'name', 'version', 'title', 'checks', 'notes'),

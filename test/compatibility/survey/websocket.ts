@@ -43,7 +43,7 @@ export async function surveyWebSocket(url: string, names: Names): Promise<WebSoc
   send({ op: 'unsubscribe', id: 'latest' });
   send({ ...QUERY, id: 'top', kind: 'topk', k: 3, order: 'asc', other: true });
   send({ ...QUERY, id: 'sum', kind: 'aggregate', by: 'region', stepMs: 10_000 });
-  send({ ...ROWS, id: 'labelled', kind: 'labelled', labels: { region: 'eu' } });
+  send({ ...ROWS, id: 'labelled', labels: { region: 'eu' } });
   send({ ...ROWS, id: 'unknown', metrics: ['unknown'], warnings: true });
   send({ op: 'subscribe', id: 'query', kind: 'promql', query: PROMQL, everyMs: 1000 });
   send({

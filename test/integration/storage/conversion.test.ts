@@ -7,10 +7,8 @@ import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } 
 import { basename, dirname, resolve } from 'node:path';
 import { suite } from 'uvu';
 import type { Convert, HistoryMigrationPorts } from '../../../src/actors/broker/migrations/history.ts';
-import { createFileExchange } from '../../../src/actors/storage/history/files/file-exchange.ts';
 import { historyDirectories } from '../../../src/actors/storage/history/files/shard-files.ts';
 import { waitingFiles } from '../../../src/actors/storage/history/parquet/old-files.ts';
-import { vedette } from '../../../src/core/data/proto/proto.ts';
 import { HISTORY_LEVELS, type HistoryStore } from '../../../src/actors/storage/history/history-store.ts';
 import { createNodeDisk } from '../../../src/actors/base/stores/disk/node-disk.ts';
 import { copyDataFile, openDataFiles } from '../../../src/cli/manage/backup/data-files.ts';
@@ -19,7 +17,7 @@ import type { WrittenFile } from '../../../src/core/data/blocks/block-writer.ts'
 import { parseFunction } from '../../../src/core/data/compute/functions.ts';
 import { merge } from '../../../src/core/data/compute/partial.ts';
 import { crc32c } from '../../../src/core/base/crc32c.ts';
-import type { BrokerId, HostId } from '../../../src/core/base/ids.ts';
+import type { HostId } from '../../../src/core/base/ids.ts';
 import { limits } from '../../../src/core/base/limits.ts';
 import { STALE } from '../../../src/core/data/series/sample-record.ts';
 import { HOUR_MS } from '../../../src/core/base/text/units.ts';
@@ -316,35 +314,6 @@ test('at the size limit, the conversion removes no sample', async () => {
   await store.tidy(hour(2));
   assert.deepEqual([await answersOf(store), store.usage().removedEarlyAtMs], [whole, 0]);
   assert.ok(store.usage().bytes > bytesMax);
-});
-
-test('a new replica takes no Parquet file from a broker of 0.6.0, but waits for its block', async () => {
-  const data = await oldData(2);
-  const heirId = 'a' as BrokerId;
-  const sourceId = 'b' as BrokerId;
-  const { HistoryRequest, HistoryResponse } = vedette.v1;
-  const heir = open(tempDirectory('conversion'));
-  const empty = pair(heir, open(tempDirectory('conversion'))).second;
-  async function readHistory(request: Uint8Array): Promise<Uint8Array> {
-    const { level, name } = HistoryRequest.decode(request);
-    const names = readdirSync(`${data}/history/${level}/shard-0`);
-    assert.ok(!names.includes(name));
-    return name === '' ? HistoryResponse.encode({ names, next: 3 }).finish() : empty.answer(request);
-  }
-  const exchange = createFileExchange(
-    {
-      self: heirId,
-      brokers: () => [{ id: heirId }, { id: sourceId }],
-      replicasOf: () => [heirId, sourceId],
-      nextOf: () => 0,
-      client: () => ({ readHistory }),
-    },
-    heir,
-    assert.fail,
-  );
-  assert.deepEqual([await exchange.copyMissing(0, 2), heir.storedThrough(0)], [false, 0]);
-  assert.ok(await pair(heir, await start(data)).first.copyMissing(0, 2));
-  assert.deepEqual([await answersOf(heir), damagedIn(heir)], [await expected(2), 0]);
 });
 
 test('a backup has the Parquet files that wait, and none of the others', async () => {

@@ -83,7 +83,6 @@ function scene(job: object = {}, global: object = {}, version: 2 | 3 = 2) {
   const { app, fetchPage } = application();
   const jobs = [{ job_name: 'shop', static_configs: [{ targets: ['shop:80'] }], ...job }];
   const files = { [FILE]: JSON.stringify({ global: { scrape_interval: '10s', ...global }, scrape_configs: jobs }) };
-  const broker = { storesHistograms: true };
   const log: string[] = [];
   const ports = { clock, fetchPage, warn: (line: string) => void log.push(line) };
   let stored: Stored = {};
@@ -99,7 +98,7 @@ function scene(job: object = {}, global: object = {}, version: 2 | 3 = 2) {
     clients: () => ({
       async write({ body, moreBodies }) {
         for (const one of [body ?? new Uint8Array(0), ...(moreBodies ?? [])]) store(one, stored, times);
-        return new vedette.v1.WriteResponse(broker);
+        return new vedette.v1.WriteResponse();
       },
     }),
     watchConfig: (changed) =>
@@ -136,7 +135,7 @@ function scene(job: object = {}, global: object = {}, version: 2 | 3 = 2) {
       problem: scraper.targets()[0]?.lastError ?? '',
     };
   }
-  return { app, broker, clock, files, log, scrape, times };
+  return { app, clock, files, log, scrape, times };
 }
 
 const dropping = (regex: string) => ({
@@ -313,42 +312,16 @@ a_count{x="1"} 3\na_count{x="2"} 4\na_sum{x="1"} 8\na_created{x="1"} 17\n# TYPE 
   assert.deepEqual([page['took'], page['c'], page['c_sum'], problem], [TOOK, custom(1, 5, [], [0], [1]), 5, '']);
 });
 
-test('brokers of 0.6.0 get no native histograms, and a job that has asked for them says so', async () => {
-  const silent = scene();
-  silent.broker.storesHistograms = false;
-  assert.deepEqual((await silent.scrape()).page, CLASSIC);
-  const { page, asked, problem } = await silent.scrape();
-  assert.deepEqual([page, asked, problem], [CLASSIC, 'text', '']);
-
-  const { broker, scrape } = scene(ON);
-  broker.storesHistograms = false;
-  await scrape();
-  const before = await scrape();
-  assert.deepEqual([before.page['size_count'], before.page['size']], [3, undefined]);
-  assert.match(before.problem, /^only its classic histograms are stored, until all brokers are upgraded/);
-  broker.storesHistograms = true;
-  await scrape();
-  const after = await scrape();
-  assert.deepEqual([after.page['size_count'], after.page['size'], after.problem], ['stale', SIZE, '']);
-});
-
-test('--scrape stores native histograms as soon as the brokers no longer hold the format', async () => {
+test('--scrape stores a native histogram beside its classic series', async () => {
   const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1 });
-  for (const id of cluster.ids) cluster.start(id, { holdsFormats: true });
+  for (const id of cluster.ids) cluster.start(id);
   await cluster.until('the broker is ready', allReady(cluster));
   const host = hostOf(cluster, '');
   host.start({ fetchPage: application().fetchPage });
   await cluster.advance(11_000);
   assert.deepEqual(await valuesOf(cluster, 'took_bucket{le="1"}'), ['3']);
-  assert.deepEqual([await readRows(cluster, 'web-1', 0, 'took'), host.warnings], [[], []]);
-  for (const id of cluster.ids) {
-    cluster.crash(id);
-    cluster.start(id);
-  }
-  await cluster.until('the broker is ready', allReady(cluster));
-  await cluster.advance(20_000);
   assert.notDeepEqual(await readRows(cluster, 'web-1', 0, 'took'), []);
-  assert.deepEqual(await valuesOf(cluster, 'took_bucket{le="1"}'), ['3']);
+  assert.deepEqual(host.warnings, []);
 });
 
 test.run();

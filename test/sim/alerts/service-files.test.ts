@@ -58,9 +58,9 @@ prefix: queue_
 up: queue_up
 define: { JOBS: queue_jobs }
 rules:
-  down: { since: release-0.7 }
+  down: { since: release-0.8 }
   long:
-    since: release-0.7
+    since: release-0.8
     promql: \${JOBS} > 9
     words: The queue is long
     message: '{service} has {value} jobs'
@@ -86,7 +86,7 @@ test('each service gets a rule about clients that are turned away', () => {
 test('a mistake is reported with its file, its line and what would be right', () => {
   const problemWith = (right: string, wrong: string) =>
     parseService('queue.yaml', FILE.replace(right, wrong)).problems.join('\n');
-  assert.match(problemWith('release-0.7\n', 'release-0.5\n'), /^queue.yaml:1\d: rules.long.since.*no release has/);
+  assert.match(problemWith('release-0.8\n', 'release-0.5\n'), /^queue.yaml:1\d: rules.long.since.*no release has/);
   assert.match(problemWith('why:', 'whi:'), 'queue.yaml:11: rules.long: whi is unknown; did you mean why?');
   assert.match(problemWith('[7000]', '[70000]'), /^queue.yaml:4: ports.0 is 70000: .*65535/);
   assert.match(problemWith('{JOBS}', '{JOB}'), 'is not in define; did you mean JOBS?');

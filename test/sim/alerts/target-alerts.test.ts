@@ -381,8 +381,7 @@ test(
         clock: cluster.clock,
         warn() {},
         signal: new AbortController().signal,
-        refusesHistograms: () => false,
-        record(_, { bodies }) {
+        record(_, bodies) {
           for (const body of bodies)
             cluster
               .broker(id)

@@ -126,17 +126,6 @@ test('a refused request leaves no entry, and one that only reads needs none', as
   assert.deepEqual(entriesOf(world), []);
 });
 
-test('beside a broker of the last release, the request and its result are two entries', async () => {
-  const world = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 5 });
-  world.start(FIRST, { readsFormats: FEATURES.slice(0, -1) });
-  await world.until('it is ready', allReady(world));
-  assert.equal(await answerOf(world, 'the silence', clientOf(world).silence('deploy')), 'done');
-  assert.match(
-    entriesOf(world).join('\n'),
-    /^saved the silence .*\nrequested POST \/api\/v1\/silences \{.*"deploy"\}$/,
-  );
-});
-
 test('open requests push out no change, and outlast a snapshot', () => {
   const features = new Set<string>(FEATURES);
   const log = createAuditLog();

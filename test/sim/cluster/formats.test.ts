@@ -22,7 +22,7 @@ const allUse = (cluster: World, features: readonly Feature[]) => () =>
 /** The formats of a release that lacks only the last one. */
 const [OLD, NEW] = [FEATURES.slice(0, -1), FEATURES.slice(-1)];
 const OF_0_2_0: Feature[] = ['samples', 'alerts'];
-const OF_0_5_0 = FEATURES.slice(0, FEATURES.indexOf('release-0.6'));
+const OF_0_6_0 = FEATURES.slice(0, FEATURES.indexOf('release-0.7'));
 
 async function restart(cluster: World, id: BrokerId, how: Parameters<World['start']>[1] = {}): Promise<void> {
   cluster.crash(id);
@@ -102,15 +102,15 @@ test('a held format leaves the others on, and a broker can go back until the swi
   await cluster.until('it is refused', () => cluster.warnings.some((warning) => warning.includes(refusal)));
 });
 
-test('--hold-formats refuses a directory of release 0.5.0, and that release still opens it', async () => {
+test('--hold-formats refuses a directory of release 0.6.0, and that release still opens it', async () => {
   const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 10 });
-  cluster.start(ONE, { readsFormats: OF_0_5_0 });
+  cluster.start(ONE, { readsFormats: OF_0_6_0 });
   await cluster.until('it is ready', allReady(cluster));
   cluster.crash(ONE);
-  const refusal = /\/data lacks formats of release 0\.6\.0.*Make a backup and start without the flag.*0\.6\.0/;
+  const refusal = /\/data lacks formats of release 0\.7\.0.*Make a backup and start without the flag.*0\.7\.0/;
   assert.throws(() => cluster.start(ONE, { holdsFormats: true }), refusal);
-  assert.equal(storedAt(cluster, ONE), OF_0_5_0);
-  cluster.start(ONE, { readsFormats: OF_0_5_0 });
+  assert.equal(storedAt(cluster, ONE), OF_0_6_0);
+  cluster.start(ONE, { readsFormats: OF_0_6_0 });
   await cluster.until('it is ready again', allReady(cluster));
 });
 
@@ -152,16 +152,16 @@ test('a change right after an upgrade from 0.2.0 is applied by the new rules, al
   assert.is(dashboards.all().get('large')?.panels.length, 5);
 });
 
-test('a broker of release 0.5.0 is told what to do, and the cluster works again when all are upgraded', async () => {
+test('a broker of release 0.6.0 is told what to do, and the cluster works again when all are upgraded', async () => {
   const cluster = createWorld({ brokers: 3, shards: 1, replicas: 3, seed: 9 });
-  for (const id of cluster.ids) cluster.start(id, { readsFormats: OF_0_5_0 });
+  for (const id of cluster.ids) cluster.start(id, { readsFormats: OF_0_6_0 });
   await cluster.until('all brokers are ready', allReady(cluster));
   cluster.crash(ONE);
   cluster.start(ONE);
   const refusal =
-    /broker-2 runs vedette 0\.5\.0 or older, which cannot be in one cluster with the version of broker-1\. Stop all/;
+    /broker-2 runs vedette 0\.6\.0 or older, which cannot be in one cluster with the version of broker-1\. Stop all/;
   await cluster.until('it is refused', () => cluster.warnings.some((warning) => refusal.test(warning)));
-  assert.equal(storedAt(cluster, TWO), OF_0_5_0);
+  assert.equal(storedAt(cluster, TWO), OF_0_6_0);
 
   for (const id of [TWO, THREE]) cluster.crash(id);
   for (const id of [TWO, THREE]) cluster.start(id);

@@ -19,7 +19,7 @@ const test = suite('status pages');
 const TODAY = Date.UTC(2026, 5, 1);
 const PAGE = { title: 'Acme <i>', checks: { 'Export & more': 'inner-job' } };
 
-async function started(holdsFormats = false) {
+async function started() {
   const world = createWorld({
     brokers: 1,
     shards: 1,
@@ -30,7 +30,7 @@ async function started(holdsFormats = false) {
     startMs: TODAY + 12 * HOUR_MS,
   });
   const id = world.ids[0] as BrokerId;
-  world.start(id, { holdsFormats });
+  world.start(id);
   await world.until('it is ready', allReady(world));
   await world.advance(3_000);
   async function call(method: Route['method'], path: string, body?: object) {
@@ -194,17 +194,6 @@ test('a page of release 0.6.0 shows no address that was copied from a title, but
   assert.deepEqual(await names(), ['Web site', 'Web site 2', 'Web shop']);
   await call('PUT', 'status-pages/acme', { title: 'Acme', checks });
   assert.deepEqual(await names(), Object.keys(checks));
-});
-
-test('while the new format is off, a public name that would be read as a copied address is refused', async () => {
-  const { world, id, call } = await started(true);
-  const body = { title: 'Acme', checks: { 'example.com': 'example.com' } };
-  const put = world.fetchJson(`http-${id}:1`, '/api/v1/status-pages/acme', { method: 'PUT', body });
-  assert.match(
-    JSON.stringify((await answerOf(world, 'the refusal', put)).body),
-    /example\.com.* needs the new formats/,
-  );
-  await call('PUT', 'status-pages/acme', PAGE);
 });
 
 test('a failed deletion leaves the check on its page, or says that the next one completes it', async () => {

@@ -4,7 +4,7 @@ import protobuf from 'protobufjs/minimal.js';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
-import type { StartChange, World, WorldOptions } from '../../../scenarios/engine/world/world.ts';
+import type { World, WorldOptions } from '../../../scenarios/engine/world/world.ts';
 import { parseRuleFile } from '../../../src/cli/manage/alerts/rule-file.ts';
 import type { BrokerId, Millis } from '../../../src/core/base/ids.ts';
 import { limits } from '../../../src/core/base/limits.ts';
@@ -27,10 +27,10 @@ const PROMQL_LIMITS = { ...limits.promql };
 test.after.each(() => void Object.assign(limits.promql, PROMQL_LIMITS));
 
 /** With two replicas, each broker must ask another one for some shards. */
-async function started(options: Partial<WorldOptions> = {}, change: StartChange = {}): Promise<World> {
+async function started(options: Partial<WorldOptions> = {}): Promise<World> {
   const shape = { brokers: 3, shards: 4, replicas: 2, seed: 1 };
   const world = createWorld({ startMs: NOW, history: true, heartbeatMs: 500, ...shape, ...options });
-  for (const id of world.ids) world.start(id, change);
+  for (const id of world.ids) world.start(id);
   await world.until('all brokers are ready', allReady(world));
   await world.advance(3_000);
   await switchOff(world, () => true);
@@ -324,20 +324,6 @@ test('a repeated range shows the histograms that have joined its numbers since',
   const whole = await textOf(world, 'query_range', { nocache: '1', ...range });
   assert.is(JSON.parse(whole).data.result[0].histograms.length, 2);
   for (const _ of [1, 2]) assert.is(await textOf(world, 'query_range', range), whole);
-});
-
-test('while the brokers hold the format, a histogram is refused with the reason, and numbers are stored', async () => {
-  const world = await started({}, { holdsFormats: true });
-  const { rejected, reason } = await post(
-    world,
-    remoteWrite('took', { instance: 'a' }, [
-      [NOW - 1_000, 1],
-      [NOW, SMALL],
-    ]),
-  );
-  assert.is(rejected, 1);
-  assert.match(reason ?? '', /the native histogram took.*hold-formats/);
-  assert.equal(await promql(world, 'took'), [1]);
 });
 
 test.run();

@@ -61,7 +61,7 @@ const sorted = (taken: readonly Taken[]) =>
     .sort((a, b) => Number(a.key > b.key) - Number(a.key < b.key))
     .map(({ text }) => text);
 
-/** Reads as a broker does that has just restored a snapshot, or one of 0.6.0. */
+/** Reads as a broker does that has just restored a snapshot. */
 async function readLog(world: World, shard: Shard, request: vedette.v1.ISubscribeRequest): Promise<Taken[]> {
   Object.defineProperty(shard.contents, 'first', { value: Number.POSITIVE_INFINITY, configurable: true });
   const taken = await read(world, request);

@@ -245,17 +245,4 @@ test('a delta that cannot be added costs only itself', async () => {
   assert.equal([since(cluster, at, 'latency'), since(cluster, at).at(-1)], [[], [0, 1]]);
 });
 
-test('deltas are refused while a broker of the last release may lead', async () => {
-  const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1 });
-  cluster.start(ONE, { holdsFormats: true });
-  await cluster.until('it is ready', allReady(cluster));
-  const at = cluster.clock.now();
-  assert.match(
-    (await write(cluster, ONE, requestOf([orders(at - 9, at, 1)]))).reason ?? '',
-    /the delta of orders_total/,
-  );
-  const alerts = () => JSON.stringify(cluster.broker(ONE).alerts.list());
-  await cluster.until('the alert fires', () => alerts().includes('refused 1 sample of OTLP: the delta of'), 20_000);
-});
-
 test.run();

@@ -124,7 +124,7 @@ test('only the single broker of its own host may keep a dashboard waiting long, 
     tokens.stop();
     return requests[1];
   }
-  const path = '/api/v1/tokens/known?people=true&version=one';
+  const path = '/api/v1/tokens/known?version=one';
   assert.deepEqual(await secondRequest(['b1'], true), [`${path}&long=true`, limits.access.longestPollMs]);
   assert.deepEqual(await secondRequest(['b1'], false), [path, 0]);
   assert.deepEqual(await secondRequest(['b1', 'b2', 'b3'], true), [path, 0]);

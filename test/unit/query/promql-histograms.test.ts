@@ -14,7 +14,6 @@ import { reduce } from '../../../src/core/data/compute/reduce.ts';
 import { CUSTOM_SCHEMA, type NativeHistogram } from '../../../src/core/data/histograms/native-histogram.ts';
 import { definitionOfPart, splitHistogram } from '../../../src/core/data/histograms/parts.ts';
 import { usedBuckets } from '../../../src/core/data/histograms/used-buckets.ts';
-import { vedette } from '../../../src/core/data/proto/proto.ts';
 import { decodeFound, decodeSelection, encodeFound, encodeSelection } from '../../../src/core/data/promql/codec.ts';
 import type { QueryValue, SelectedSeries } from '../../../src/core/data/promql/evaluate.ts';
 import { type Value, valueAt } from '../../../src/core/data/promql/native/values.ts';
@@ -87,7 +86,7 @@ async function ask(text: string, range = RANGE) {
     const found: SelectedSeries[] = [];
     for (const shard of shards) {
       const partial = await readShards([shard as unknown as Shard], request);
-      found.push(...finish(decodeFound(finish(encodeFound({ partial, missing: [] })), request.fn)).partial.series);
+      found.push(...finish(decodeFound(finish(encodeFound({ partial, missing: [] })))).partial.series);
     }
     sent += found.filter(({ has }) => has.includes(1)).length;
     return finish(sortedByLabels(found));
@@ -165,13 +164,6 @@ test('a query whose histograms would fill the memory is refused', () => {
   for (const text of ['x', 'last_over_time(x[1m:1m])'])
     assert.throws(() => wide.query(text, range), /native histograms of the query take more than .* longer step/);
   assert.equal(valuesOf(wide.query('histogram_count(x)', range).value)[0]?.[1].at(-1), 1_000);
-});
-
-test('the answer of a broker of 0.6.0 is refused if it cannot know the function', () => {
-  const old = vedette.v1.SelectedPart.encode({ series: [] }).finish();
-  assert.deepEqual(finish(decodeFound(old, 'rate')).partial.series, []);
-  for (const fn of ['rate smoothed', 'histogram_count:value'])
-    assert.throws(() => finish(decodeFound(old, fn)), /Upgrade all brokers/);
 });
 
 test('the buckets of a histogram are listed from the lowest to the highest', () => {

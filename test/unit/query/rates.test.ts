@@ -4,7 +4,6 @@ import { suite } from 'uvu';
 import { rateOf } from '../../../scenarios/engine/model/rates.ts';
 import { topKResponse } from '../../../src/actors/query/queries/aggregate-messages.ts';
 import { finish } from '../../../src/core/base/work.ts';
-import { CELL } from '../../../src/core/data/compute/cells.ts';
 import { decodePart, encodePart } from '../../../src/core/data/compute/codec.ts';
 import { parseFunction } from '../../../src/core/data/compute/functions.ts';
 import { merge, type PartialResult } from '../../../src/core/data/compute/partial.ts';
@@ -189,19 +188,6 @@ test('series with random gaps have the rate of the model, wherever their samples
         });
       }
   }
-});
-
-test('a rate of several series from a broker of 0.6.0 is called an estimate', () => {
-  const request = requestOf(BY_HOST);
-  function reasonFor(series: number): string {
-    const cells = new Float64Array(CELL);
-    cells.set([240, 50 * series, 0, series]);
-    const partial = { groups: [{ key: ['app-1'], cells, sketches: [] }], groupsWithValue: 1, missingThroughMs: null };
-    const result = finish(merge(request, [sentOver(request, partial)]));
-    return topKResponse(result, { missing: [], unconfirmed: [] }).estimateReason ?? '';
-  }
-  assert.match(reasonFor(6), /0\.6\.0/);
-  assert.equal(reasonFor(1), '');
 });
 
 test.run();

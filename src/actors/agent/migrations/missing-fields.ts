@@ -7,8 +7,10 @@ export const migratePace = (saved: object): object => ({ secondMs: 0, thirdMs: 0
 /** Release 0.5.0 did not keep the mean duration of a site's slow requests. */
 export const migrateJudgment = (saved: object): object => ({ badMs: 0, ...saved });
 
-/** The queued scrapes of release 0.2.0 have no `target`. They come from --scrape, whose targets have this key. */
 export function migrateScrape(scrape: vedette.v1.QueuedScrape): vedette.v1.QueuedScrape {
+  // The queued scrapes of release 0.2.0 have no `target`. They come from --scrape, whose targets have this key.
   scrape.target ||= `${scrape.hostId}/${scrape.job}`;
+  // Release 0.7.0 queued native histograms in a field of their own.
+  scrape.bodies = [...scrape.bodies, ...scrape.histogramBodies];
   return scrape;
 }

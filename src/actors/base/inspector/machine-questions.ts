@@ -72,10 +72,8 @@ function mayMatchAgent(glob: string): boolean {
   return start.startsWith('agent/') || (isGlob(glob) && 'agent/'.startsWith(start));
 }
 
-function joinTransitions(lists: readonly TransitionList[], machines: readonly string[] = []) {
-  // Processes of 0.6.0 answer for all their statecharts.
-  const isWanted = matchNames(machines);
-  const transitions = lists.flatMap((list) => list.transitions).filter(({ id }) => isWanted(id));
+function joinTransitions(lists: readonly TransitionList[]) {
+  const transitions = lists.flatMap((list) => list.transitions);
   const forgotten = lists.flatMap(({ forgottenUntil }) => forgottenUntil ?? []);
   return {
     transitions: transitions.sort((a, b) => a.at - b.at),
@@ -126,7 +124,7 @@ export function gatherMachines(own: AskMachines | null, others: () => readonly O
     if (question.about === 'chart') return askFor(question, question.name);
     const { given, complete } = await askAll(question);
     if (question.about === 'transitions')
-      return { ...joinTransitions(given as TransitionList[], question.machines), complete } satisfies TransitionList;
+      return { ...joinTransitions(given as TransitionList[]), complete } satisfies TransitionList;
     if (question.about === 'messages')
       return { seen: given.flatMap((answer) => (answer as SeenMessages).seen), complete } satisfies SeenMessages;
     const machines = given.flatMap((answer) => (answer as MachineList).machines);

@@ -120,7 +120,6 @@ function startIntakes(
     config: () => control.config,
     clock: broker.clock,
     heapBytes: broker.heapBytes,
-    hasNewFormats: () => control.features.has('release-0.7'),
     room,
     refused: refusals.note,
     address: broker.grpcAddress,

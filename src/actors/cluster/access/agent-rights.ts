@@ -15,7 +15,7 @@ const denied = (field: string, message: string) => new VedetteError('PERMISSION_
 
 const isAmong = (hosts: readonly string[], host: string): boolean => hosts.length > 0 && hostAllowed(hosts)(host);
 
-/** The fields to store for a new token. A bound one always has `labels`, because a broker of release 0.6.0 goes by these. */
+/** The fields to store for a new token. A bound one always has `labels`, because a token without that field vouches for any label. */
 export function storedRights({ hosts = [], labels = {}, runsChecks }: Json<'NewToken'>) {
   const hasLabels = Object.keys(labels).length > 0;
   if (hosts.length === 0 && runsChecks === undefined) return { hosts, ...(hasLabels && { labels }) };

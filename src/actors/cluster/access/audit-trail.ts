@@ -3,8 +3,6 @@
 //   request ──▶ open entry ──▶ action ──┬─ done ─────▶ the entry says what was done
 //                   │                   ├─ refused ──▶ the entry is removed
 //          no entry, no action          └─ anything else, or the broker dies ──▶ the entry stays open: "the outcome is not known"
-//
-// Without the format `release-0.7`, an entry cannot be changed. The request and its result are then two entries.
 import { describeError, type ErrorCode, hasCode, unavailable, VedetteError } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
 import type { vedette } from '../../../core/data/proto/proto.ts';
@@ -34,7 +32,7 @@ export interface AuditTrail {
   readonly recordLater: (who: string, what: string) => void;
 }
 
-interface Ports extends Pick<DocumentPorts, 'state' | 'change' | 'clock' | 'warn'> {
+interface Ports extends Pick<DocumentPorts, 'change' | 'clock' | 'warn'> {
   readonly newSecret: () => string;
 }
 
@@ -58,7 +56,7 @@ function notDone(error: unknown): VedetteError {
   return hasCode(error, 'RESOURCE_EXHAUSTED') ? new VedetteError(error.code, message) : unavailable(message, 500);
 }
 
-export function createAuditTrail({ state, change, clock, warn, newSecret }: Ports): AuditTrail & { stop(): void } {
+export function createAuditTrail({ change, clock, warn, newSecret }: Ports): AuditTrail & { stop(): void } {
   let isStopped = false;
   let count = 0;
 
@@ -75,11 +73,9 @@ export function createAuditTrail({ state, change, clock, warn, newSecret }: Port
   }
 
   async function audited<Result>({ who, request, isLogin, run, describe }: Action<Result>): Promise<Result> {
-    const id = state.features.has('release-0.7') ? hashOf(newSecret() + ++count).slice(0, ID_LENGTH) : null;
+    const id = hashOf(newSecret() + ++count).slice(0, ID_LENGTH);
     const entry = { who, ...(isLogin && { isLogin }) };
-    async function close(what: string | null): Promise<void> {
-      if (id !== null || what !== null) await keepWriting({ ...entry, what, closes: id });
-    }
+    const close = (what: string | null) => keepWriting({ ...entry, what, closes: id });
     /** The caller should find the entry as it will stay, but need not wait for an election to hear the result. */
     const closeSoon = (what: string | null) => withTimeout(clock, attemptMs, '', close(what)).catch(() => {});
 

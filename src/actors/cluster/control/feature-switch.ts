@@ -65,7 +65,7 @@ export function checkHold(directory: string, stored: Identity | null): void {
   if (REQUIRED_FEATURES.every((feature) => stored.features.includes(feature))) return;
   throw failedPrecondition(
     'hold-formats',
-    `--hold-formats cannot keep the way back open: ${directory} lacks formats of release 0.6.0. This version must turn them on, and releases before 0.6.0 cannot read them. Make a backup and start without the flag, or first let the cluster turn on its formats with 0.6.0`,
+    `--hold-formats cannot keep the way back open: ${directory} lacks formats of release 0.7.0. This version must turn them on, and releases before 0.7.0 cannot read them. Make a backup and start without the flag, or first let the cluster turn on its formats with 0.7.0`,
   );
 }
 

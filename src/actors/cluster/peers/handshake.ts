@@ -90,7 +90,7 @@ export function outdatedRefusal(hello: Pick<PeerHello, 'broker' | 'features'>, m
   if (unreadable(REQUIRED_FEATURES, hello.features).length > 0)
     return {
       code: 'FAILED_PRECONDITION',
-      reason: `${broker} runs vedette 0.5.0 or older, which cannot be in one cluster with the version of ${mine.broker}. Stop all brokers that are so old, upgrade them, and start them again with the same data directories. To upgrade without a stop, go to 0.6.0 first`,
+      reason: `${broker} runs vedette 0.6.0 or older, which cannot be in one cluster with the version of ${mine.broker}. Stop all brokers that are so old, upgrade them, and start them again with the same data directories. To upgrade without a stop, go to 0.7.0 first`,
     };
   return {
     code: 'FAILED_PRECONDITION',

@@ -22,7 +22,7 @@ export interface RowProposal {
   readonly mayWait?: boolean;
   /** True if its samples go only into files. Only once the feature `imports` is on. */
   readonly isImport?: boolean;
-  /** A proposal with these has nothing else. Only once the format `release-0.7` is on. */
+  /** A proposal with these has nothing else. */
   readonly deltas?: readonly Delta[];
 }
 

@@ -21,11 +21,7 @@ const selectors = z.array(z.string().min(1).max(1000)).max(200);
 const subscribe = z.object({
   op: z.literal('subscribe'),
   id: subscriptionId,
-  /** Clients of 0.6.0 say `labelled` if they send `labels`. */
-  kind: z
-    .enum(['rows', 'labelled'])
-    .optional()
-    .transform(() => 'rows' as const),
+  kind: z.literal('rows').default('rows'),
   /** Ends the id of the subscription's statechart, so that its owner finds it in the inspector. */
   name: z
     .string()

@@ -162,7 +162,7 @@ export function createPromql(ports: PromqlPorts): Promql {
     read: stepCache.read,
     async ask(client, asked, options) {
       const answer = await client.select(encodeSelection(asked), options);
-      return runWork(decodeFound(answer, asked.request.fn), clock, options.signal);
+      return runWork(decodeFound(answer), clock, options.signal);
     },
   });
   const parse = createQueryParser();

@@ -68,11 +68,7 @@ export interface Gaps {
 const WIDENED =
   'the samples at an end of the range have expired, so the whole minute there counts; start on a whole minute, and end just before one';
 
-const WITHOUT_RUNS =
-  'a broker of release 0.6.0 adds up the rates of series even if they ran one after another; upgrade all brokers';
-
-function completeness({ missingThroughMs, isWidened, lacksRuns }: ReduceResult, { missing, unconfirmed }: Gaps) {
-  const estimates = [...(isWidened ? [WIDENED] : []), ...(lacksRuns ? [WITHOUT_RUNS] : [])];
+function completeness({ missingThroughMs, isWidened }: ReduceResult, { missing, unconfirmed }: Gaps) {
   const reasons = [
     ...(missing.length === 0 ? [] : [missingReason(missing)]),
     ...(unconfirmed.length === 0 ? [] : [`${missingReason(unconfirmed)}: recent rows may be missing`]),
@@ -81,7 +77,7 @@ function completeness({ missingThroughMs, isWidened, lacksRuns }: ReduceResult, 
   return {
     complete: reasons.length === 0,
     incompleteReason: reasons.join('; '),
-    ...(estimates.length > 0 && { estimateReason: estimates.join('; ') }),
+    ...(isWidened && { estimateReason: WIDENED }),
   };
 }
 

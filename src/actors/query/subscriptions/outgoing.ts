@@ -25,7 +25,7 @@ export interface Outgoing {
 export interface OutgoingPorts {
   readonly sink: Pick<Sink<vedette.v1.ISubscribeResponse>, 'send'>;
   readonly cluster: ClusterId;
-  readonly options: Pick<SubscriptionOptions, 'cursor' | 'shards' | 'hasLabels'>;
+  readonly options: Pick<SubscriptionOptions, 'cursor' | 'shards'>;
   readonly positions: Positions;
   readonly clusterFeed: Pick<ClusterFeed, 'position'>;
   /** Waiting rows, which the cursor must not cover. */
@@ -46,8 +46,6 @@ export interface OutgoingPorts {
 export function createOutgoing(ports: OutgoingPorts): Outgoing {
   const { sink, cluster, options, positions, conflation, began, sinceMs, clock } = ports;
   const encoder = createRowEncoder();
-  const send = (response: vedette.v1.ISubscribeResponse): boolean =>
-    sink.send(options.hasLabels ? { labelsApplied: true, ...response } : response);
   let stopped = false;
   let idleTimer: Timer | null = null;
   let sentCursor = cursor();
@@ -65,7 +63,7 @@ export function createOutgoing(ports: OutgoingPorts): Outgoing {
 
   function deliver(): boolean {
     let room = true;
-    for (const schemas of outgoing.draft.schemasAhead) room = send({ cursor: sentCursor, schemas }) && room;
+    for (const schemas of outgoing.draft.schemasAhead) room = sink.send({ cursor: sentCursor, schemas }) && room;
     sentCursor = cursor();
     const response = outgoing.draft.finish(sentCursor);
     const retired = encoder.retire(clock.monotonic());
@@ -73,7 +71,7 @@ export function createOutgoing(ports: OutgoingPorts): Outgoing {
     outgoing.draft = new ResponseDraft(encoder);
     outgoing.hasResponded = true;
     restartIdleTimer();
-    if (send(response) && room) return true;
+    if (sink.send(response) && room) return true;
     ports.onFull();
     return false;
   }

@@ -13,7 +13,6 @@ export interface SubscriptionOptions {
   readonly every: boolean;
   /** True if events of hosts, brokers and alerts are delivered, too. */
   readonly events: boolean;
-  readonly hasLabels: boolean;
   readonly rateHz: number;
   /** The cursor to continue from; null if there is none. */
   readonly cursor: Cursor | null;
@@ -55,7 +54,6 @@ export function checkSubscribeRequest(
   return {
     every,
     events: request.events,
-    hasLabels: labels.length > 0,
     rateHz,
     cursor,
     backfillMs: request.backfillMs,

@@ -24,9 +24,7 @@ export interface BrokerIntake extends SampleIntake {
   takeHeartbeats(): HostHeartbeat[];
 }
 
-export interface BrokerIntakePorts
-  extends OldSamplePorts,
-    Pick<SampleIntakePorts, 'definitions' | 'hasNewFormats' | 'refused'> {
+export interface BrokerIntakePorts extends OldSamplePorts, Pick<SampleIntakePorts, 'definitions' | 'refused'> {
   readonly address: string;
   readonly router: Gatherer;
   readonly shardOf: (host: HostId) => ShardId;

@@ -20,7 +20,6 @@ import { SampleBatch } from '../../../core/data/protocols/sample-batch.ts';
 import { SeriesBlocks } from '../../../core/data/protocols/series-blocks.ts';
 import { snappyLength } from '../../../core/data/protocols/snappy.ts';
 import { MalformedMessage } from '../../../core/data/protocols/wire-reader.ts';
-import { needsFormat } from '../../../core/features/control/features.ts';
 import type { DefinitionPool } from '../../../core/data/series/definition-pool.ts';
 import { sizeText } from '../../../core/base/text/units.ts';
 import type { Work } from '../../../core/base/work.ts';
@@ -85,8 +84,6 @@ export interface SampleIntakePorts {
   readonly random: Random;
   /** The limit of this process's heap, if it is known. */
   readonly heapBytes?: number | undefined;
-  /** False while older brokers are in the cluster, or may come back. */
-  readonly hasNewFormats?: () => boolean;
   readonly isImport?: boolean;
   /** Is told what is lost for good: not a request that fails with UNAVAILABLE, because its sender tries again. */
   readonly refused?: ((refused: Refused) => void) | undefined;
@@ -116,8 +113,6 @@ interface Request {
 const { REMOTE_WRITE_1, REMOTE_WRITE_2, OTLP_PROTOBUF, OTLP_JSON } = vedette.v1.WriteFormat;
 const { requestBytesMax, waitingBytesMax, waitingSamplesMax, sweepEveryMs, largeBytes, cacheBytesMax, heapShare } =
   limits.protocols;
-
-const needsNewFormats = (what: string): string => needsFormat('release-0.7', 'body', what).message;
 
 /** `waitingBytesMax` limits the requests that wait. */
 const oneAtATime = () => createQueryQueue({ atOnce: 1, waitingMax: Number.POSITIVE_INFINITY });
@@ -169,8 +164,7 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
     waiting.bytes += request.bytes;
     try {
       const times = request.times ?? sink.acceptedTimes();
-      const heldFormat = ports.hasNewFormats?.() === false ? needsNewFormats : undefined;
-      const batch = new SampleBatch({ blocks, times, checkHost: request.checkHost, newBytesMax, heldFormat, isImport });
+      const batch = new SampleBatch({ blocks, times, checkHost: request.checkHost, newBytesMax, isImport });
       const records = await readInTurn(request, batch, own.signal);
       counted = batch.accepted + batch.parts;
       waiting.samples += counted;
@@ -189,7 +183,8 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
     known: blocks,
     async write(request, caller, own) {
       const response = await write(take, request, caller, { refused: ports.refused, ...own });
-      return { storesHistograms: ports.hasNewFormats?.() !== false, ...response };
+      // Agents of 0.7.0 send native histograms only after an answer with this field.
+      return { storesHistograms: true, ...response };
     },
     storeComputed: (series) =>
       take({
@@ -254,7 +249,6 @@ async function write(
       ...(histograms > 0 && { histograms }),
       ...(exemplars > 0 && { exemplars }),
       ...(warning && { warning }),
-      ...(Boolean(moreBodies?.length) && { hasReadMore: true }),
     };
   } catch (error) {
     if (error instanceof VedetteError && FINAL_CODES.has(error.code))

@@ -35,7 +35,6 @@ export function adminAnswers(admin: AdminService): Answers {
         doubtedClocks = [],
         fullDisks = [],
         missingHistory = [],
-        convertingHistory = [],
         formats,
         ...rest
       } = admin.status();
@@ -43,7 +42,6 @@ export function adminAnswers(admin: AdminService): Answers {
         ...rest,
         fullDisks: [...fullDisks],
         missingHistory: [...missingHistory],
-        convertingHistory: [...convertingHistory],
         events: [...events],
         overloaded: [...overloaded],
         doubtedClocks: [...doubtedClocks],

@@ -1,6 +1,4 @@
 // Whether the mail of a receiver needs TLS. The URL says so: smtps://, or the parameter `security`.
-//
-// It is a parameter and no field, because a broker of release 0.6.0 ignores a receiver with an unknown field.
 import { invalidArgument } from '../../base/errors.ts';
 import { toUrl } from '../../base/net/url.ts';
 import type { Receiver } from './receiver.ts';

@@ -193,7 +193,6 @@ export const BROKER_RULES: Entries = {
     message: 'Redis uses {value} of its memory',
     why: 'When it is full, Redis refuses rows or removes keys. Raise maxmemory, or keep rows for a shorter time.',
   },
-  // It does not wait for the format `release-0.7`, because histograms are refused until then, and that must be told.
   'samples-refused': {
     ...isTrue(REFUSING_METRIC),
     words: 'A broker has refused samples, or a whole request, within 10 min',

@@ -5,7 +5,7 @@ import { vedette } from '../proto/proto.ts';
 import { decodeInParts, encodeInParts } from '../proto/proto-parts.ts';
 import { pack, unpack } from '../model/series-codec.ts';
 import type { Work } from '../../base/work.ts';
-import { CELL, momentOf, seriesIn } from './cells.ts';
+import { CELL } from './cells.ts';
 import { parseFunction } from './functions.ts';
 import { type PartialGroup, type PartialResult, widened } from './partial.ts';
 import { RUN, type Run, runAt, runNumbers } from './rate.ts';
@@ -124,18 +124,9 @@ export function* decodePart(request: ReduceRequest, bytes: Uint8Array): Work<Par
       groupsWithValue,
       missingThroughMs: hasLeft ? missingThroughMs : null,
       ...widened(isWidened),
-      ...(request.fn.kind === 'rate' && decoded.some((group) => lacksRuns(request, group)) && { lacksRuns: true }),
     },
     missing: missingShards,
   };
-}
-
-/** A broker of 0.6.0 sends no runs, and no time in the cells of rates. That does not matter for a series that is alone in its group. */
-function lacksRuns({ by }: ReduceRequest, { key, cells }: PartialGroup): boolean {
-  const aloneMax = key !== null && by.includes('host') ? 1 : 0;
-  for (let at = 0; at < cells.length; at += CELL)
-    if (seriesIn(cells, at) > aloneMax && momentOf(cells, at) === 0) return true;
-  return false;
 }
 
 function runsFrom(bytes: Uint8Array): Run[] {

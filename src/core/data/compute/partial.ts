@@ -32,8 +32,6 @@ export interface PartialResult {
   readonly missingThroughMs: Millis | null;
   /** Set if a whole minute was counted at an end of the range, because only its rollup is left. */
   readonly isWidened?: true;
-  /** Set if a broker of 0.6.0 has added up the rates of series, and has not said when each of them ran. */
-  readonly lacksRuns?: true;
   /** See `ReduceRequest.holdsFirsts`. The groups do not have these samples. */
   readonly firsts?: readonly FirstStretch[] | undefined;
 }
@@ -56,7 +54,6 @@ export interface ReduceResult {
   readonly groupsWithValue: number;
   readonly missingThroughMs: Millis | null;
   readonly isWidened?: true;
-  readonly lacksRuns?: true;
 }
 
 export const widened = (isWidened = false): Pick<PartialResult, 'isWidened'> => (isWidened ? { isWidened } : {});
@@ -92,7 +89,6 @@ export function* merge(request: ReduceRequest, partials: readonly PartialResult[
     groupsWithValue: partials.reduce((sum, { groupsWithValue }) => sum + groupsWithValue, 0),
     missingThroughMs: floors.length === 0 ? null : Math.max(...floors),
     ...widened(partials.some(({ isWidened }) => isWidened)),
-    ...(partials.some(({ lacksRuns }) => lacksRuns) && { lacksRuns: true }),
   };
 }
 

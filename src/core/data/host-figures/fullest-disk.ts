@@ -33,14 +33,12 @@ export async function fullestDisks(request: ReduceRequest, { read, run }: Fulles
   const hostOf = ({ key }: PartialGroup) => key?.[by.indexOf('host')] ?? '';
   let missingThroughMs: number | null = null;
   let isWidened = false;
-  let lacksRuns = false;
   async function groupsOf(asked: ReduceRequest): Promise<PartialGroup[]> {
     const partials = await read(asked);
     for (const partial of partials) {
       if (partial.missingThroughMs !== null)
         missingThroughMs = Math.max(missingThroughMs ?? 0, partial.missingThroughMs);
       isWidened ||= partial.isWidened === true;
-      lacksRuns ||= partial.lacksRuns === true;
     }
     return run(wholeGroups(asked, partials));
   }
@@ -72,7 +70,6 @@ export async function fullestDisks(request: ReduceRequest, { read, run }: Fulles
     groupsWithValue: groups.filter(hasValue).length,
     missingThroughMs,
     ...widened(isWidened),
-    ...(lacksRuns ? { lacksRuns } : {}),
   };
 }
 

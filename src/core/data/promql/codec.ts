@@ -47,16 +47,14 @@ export function encodeSelection({ request, shards, readFrom }: PartRequest<Selec
   }).finish();
 }
 
-const tooNew = (fn: string) =>
-  unsupported(fn, 'a broker of an older release has some of the samples. Upgrade all brokers');
-
 /** @throws VedetteError INVALID_ARGUMENT if there are too many steps; UNIMPLEMENTED for an unknown function. */
 export function decodeSelection(bytes: Uint8Array): PartRequest<Selection> {
   const message = vedette.v1.SelectRequest.decode(bytes);
   const { fn, parameters, rangeMs, offsetMs, hasAt, atMs, startMs, stepMs, steps, shards, readFrom } = message;
   const { aggregation: op, groupsWithout: without, groupLabels: labels } = message;
   const grouping = partOf({ op, without, labels }, message.k);
-  if (!isKnownFunction(fn)) throw tooNew(fn);
+  if (!isKnownFunction(fn))
+    throw unsupported(fn, 'a broker of an older release has some of the samples. Upgrade all brokers');
   const { subqueryStepsMax } = limits.promql;
   if (steps > subqueryStepsMax)
     throw invalidArgument('steps', `a selection has ${steps} steps; at most ${subqueryStepsMax} are allowed`);
@@ -104,11 +102,10 @@ export function encodeFound({
   });
 }
 
-/** @param fn the function of the selection. @throws VedetteError UNIMPLEMENTED if the broker has not understood it. */
-export function* decodeFound(bytes: Uint8Array, fn = 'value'): Work<Part<FoundSeries>> {
+export function* decodeFound(bytes: Uint8Array): Work<Part<FoundSeries>> {
   const series: SelectedSeries[] = [];
   const none = new Uint8Array(0);
-  const { hasLeft, missingThroughMs, missingShards, isThinned, knowsFunction } = yield* decodeInParts(
+  const { hasLeft, missingThroughMs, missingShards, isThinned } = yield* decodeInParts(
     vedette.v1.SelectedPart,
     bytes,
     (part) => {
@@ -126,8 +123,6 @@ export function* decodeFound(bytes: Uint8Array, fn = 'value'): Work<Part<FoundSe
       }
     },
   );
-  // Only functions with a modifier or a figure are newer than that field.
-  if (!knowsFunction && /\W/.test(fn)) throw tooNew(fn);
   return {
     partial: { series, missingThroughMs: hasLeft ? missingThroughMs : null, isThinned },
     missing: missingShards,

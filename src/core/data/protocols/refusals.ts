@@ -2,17 +2,7 @@
 import type { vedette } from '../proto/proto.ts';
 
 /** `request` counts whole requests. `rows` and `computed` have all refused samples of rows and of recording rules. */
-export const CAUSES = [
-  'too-old',
-  'too-new',
-  'labels',
-  'value',
-  'format',
-  'series-limit',
-  'request',
-  'rows',
-  'computed',
-] as const;
+export const CAUSES = ['too-old', 'too-new', 'labels', 'value', 'series-limit', 'request', 'rows', 'computed'] as const;
 export type Cause = (typeof CAUSES)[number];
 
 export interface Refused {

@@ -25,8 +25,6 @@ export interface SampleBatchPorts {
   readonly checkHost: (host: HostId) => void;
   /** The memory for its hosts, and for the series that are not known yet. */
   readonly newBytesMax?: number;
-  /** Set while the cluster cannot store what an older broker would misread. It returns the reason, with `what` as its subject. */
-  readonly heldFormat?: ((what: string) => string) | undefined;
   /** An import takes no deltas, because its samples are never in memory, where the totals are. */
   readonly isImport?: boolean | undefined;
 }
@@ -247,10 +245,8 @@ export class SampleBatch {
   /** Rejects a histogram or a delta that cannot be stored. @param parts the series that it becomes. */
   #admits(what: string, series: KnownSeries, time: Millis, parts: number): boolean {
     const { definition, bytes } = series.shared;
-    const held = this.#ports.heldFormat?.(`the ${what} ${definition.metric}`);
     const partsMax = partsMaxOf(bytes);
-    if (held !== undefined) this.refusals.add('format', 1, held);
-    else if (!this.#isInTime(time)) this.#rejectTime(series, time);
+    if (!this.#isInTime(time)) this.#rejectTime(series, time);
     else if (parts <= partsMax) return true;
     else {
       const size = `the ${what} ${definition.metric} has ${parts} parts, one for each used bucket and up to four more`;

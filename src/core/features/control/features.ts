@@ -2,7 +2,7 @@
 import { failedPrecondition, VedetteError } from '../../base/errors.ts';
 
 /**
- * The formats of releases 0.2.0 to 0.6.0. A broker turns them on when it starts, so --hold-formats cannot hold them, and a broker that
+ * The formats of releases 0.2.0 to 0.7.0. A broker turns them on when it starts, so --hold-formats cannot hold them, and a broker that
  * cannot read them cannot be a peer. Only the replay of old logs asks for them (control-state.ts).
  */
 export const REQUIRED_FEATURES = [
@@ -27,10 +27,11 @@ export const REQUIRED_FEATURES = [
   'blocks',
   'release-0.5',
   'release-0.6',
+  'release-0.7',
 ] as const;
 
 /** Each names all that its release adds to the control group, such as rules, fields and documents that the release before would refuse. */
-export const FEATURES = [...REQUIRED_FEATURES, 'release-0.7', 'release-0.8'] as const;
+export const FEATURES = [...REQUIRED_FEATURES, 'release-0.8'] as const;
 export type Feature = (typeof FEATURES)[number];
 
 export const isFeature = (name: unknown): name is Feature => FEATURES.some((feature) => feature === name);

@@ -19,7 +19,7 @@ export interface AgentRights {
 const LOOPBACK = ['localhost', '127.0.0.1', '[::1]'];
 const ANY_PORT = ':*';
 
-/** Labels count only for checks, so a token that runs none has none. A broker of release 0.6.0 accepts that request, too. */
+/** Labels count only for checks, so a token that runs none has none. */
 export function rightsOfHost({ name, labels, runsChecks }: HostAgent): AgentRights {
   // An id has no `*` or `?`, so a name cannot become a glob.
   const id = isEscapedId(name) ? name : hostIdFrom(name);

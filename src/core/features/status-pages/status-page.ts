@@ -1,8 +1,7 @@
 // The documents of a status page (docs/status-page.md). Its notes are a document of their own, because operators write them, and files do not have them.
 import { checkFields, textOf } from '../../base/fields.ts';
 import { checkName } from '../../base/check-name.ts';
-import { withoutAddress } from '../checks/guess.ts';
-import { documentKind, type Format, type StoredKind } from '../control/document-kind.ts';
+import { documentKind, type StoredKind } from '../control/document-kind.ts';
 import { invalidArgument } from '../../base/errors.ts';
 import type { Millis } from '../../base/ids.ts';
 import { isObject } from '../../base/is-object.ts';
@@ -58,24 +57,13 @@ function readPage(name: string, stored: unknown): StatusPage {
   return typedNames === true ? page : { ...page, checks: migratePublicNames(page.checks) };
 }
 
-/** Older brokers refuse the field `typedNames`, and without it, such a name would be replaced when the page is read. */
-const formatsOf = ({ checks }: StatusPage): Format[] =>
-  Object.entries(checks)
-    .filter(([shown, check]) => withoutAddress(shown, check) !== shown)
-    .map(([shown]) => ({
-      feature: 'release-0.7',
-      field: 'checks',
-      what: `the address in the public name ${JSON.stringify(shown)}`,
-    }));
-
 export const statusPageKind = documentKind({
   name: 'status page',
   plural: 'status-pages',
   path: '/api/v1/status-pages',
   onlyAnswered: ['states', 'notes', 'createdMs'],
   read: readPage,
-  stored: (page, has) => (has('release-0.7') ? { ...page, typedNames: true } : page),
-  formats: formatsOf,
+  stored: (page) => ({ ...page, typedNames: true }),
   parse: parsePage,
   shown: (page) => page,
   quota: limits.statusPages,

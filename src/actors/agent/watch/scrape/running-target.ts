@@ -8,7 +8,7 @@ import { describeError } from '../../../../core/base/errors.ts';
 import { hash32 } from '../../../../core/base/hash.ts';
 import type { Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
-import { ONLY_CLASSIC, USUAL_HISTOGRAMS } from '../../../../core/data/protocols/scrape/histogram-rules.ts';
+import { USUAL_HISTOGRAMS } from '../../../../core/data/protocols/scrape/histogram-rules.ts';
 import { KnownSeries } from '../../../../core/data/protocols/scrape/known-series.ts';
 import { endSeries, Scrape } from '../../../../core/data/protocols/scrape/scrape.ts';
 import type { ScrapeOptions, Send } from '../../../../core/data/protocols/scrape/scrape-options.ts';
@@ -34,12 +34,6 @@ export interface ScrapedTarget extends Target, Pick<ScrapeOptions, 'rules' | 'na
   readonly outage?: () => string;
 }
 
-/** The compressed requests of a scrape. */
-export interface Bodies {
-  readonly bodies: Uint8Array[];
-  readonly histogramBodies: Uint8Array[];
-}
-
 export interface RunningTargetPorts {
   readonly clock: Clock;
   readonly warn: (message: string) => void;
@@ -47,17 +41,14 @@ export interface RunningTargetPorts {
   /** Returns false if a page that could not be fetched must leave no `up` and no stale markers. */
   readonly recordsFailure?: ((target: Pick<Target, 'key' | 'isLoopback'>, beganAt: Millis) => boolean) | undefined;
   readonly options?: Partial<ScrapeOptions['limits']>;
-  readonly record: (target: ScrapedTarget, bodies: Bodies, at: Millis) => void;
-  /** True while the brokers are known to store no native histograms. Only classic ones are scraped then. */
-  readonly refusesHistograms: () => boolean;
+  /** Takes the compressed requests of a scrape. */
+  readonly record: (target: ScrapedTarget, bodies: Uint8Array[], at: Millis) => void;
   /** Aborted when the agent stops. */
   readonly signal: AbortSignal;
 }
 
 type Outcome = Pick<TargetState, 'health' | 'lastError' | 'lastScrapeMs' | 'durationMs' | 'samples'>;
 const UNKNOWN: Outcome = { health: 'unknown', lastError: '', lastScrapeMs: 0, durationMs: 0, samples: 0 };
-
-const NOT_YET = 'only its classic histograms are stored, until all brokers are upgraded and none has --hold-formats';
 
 /** A scrape that begins within this time of its turn gets the timestamp of its turn. */
 const slackOf = ({ intervalMs }: Target): Millis => Math.min(1_000, intervalMs / 2);
@@ -182,18 +173,16 @@ export class RunningTarget {
   }
 
   async #scrape(target: ScrapedTarget, at: Millis): Promise<void> {
-    const { clock, signal, options, recordsFailure, refusesHistograms } = this.#ports;
+    const { clock, signal, options, recordsFailure } = this.#ports;
     const { rules, namesError = false, isBare = false, canEnd = false } = target;
     const known = (this.#known ??= new KnownSeries(target.labels));
     const bounds = { ...limits.scrape, ...options };
-    const wanted = rules?.histograms ?? USUAL_HISTOGRAMS;
-    const isRefused = refusesHistograms();
     const scrape = new Scrape({
       known,
       at,
       number: ++this.#scrapes,
       rules,
-      histograms: isRefused ? ONLY_CLASSIC : wanted,
+      histograms: rules?.histograms ?? USUAL_HISTOGRAMS,
       namesError,
       isBare,
       canEnd,
@@ -214,11 +203,10 @@ export class RunningTarget {
     const durationMs = clock.monotonic() - began;
     await this.#second.follow(target, scrape, at, durationMs, pace, signal);
     if (isRecorded) await this.#record(target, at, (send) => scrape.finish(durationMs, send));
-    const isDenied = isRefused && scrape.isUp && (wanted.native === 'on' || wanted.converts);
-    const problems = [...scrape.problems, ...(isDenied ? [NOT_YET] : [])].join('; ');
+    const problems = scrape.problems.join('; ');
     const outage = scrape.isUp ? (target.outage?.() ?? '') : '';
     const health = scrape.isUp && outage === '' ? 'up' : 'down';
-    const lastError = outage || (scrape.hasLosses || isDenied ? problems : '');
+    const lastError = outage || (scrape.hasLosses ? problems : '');
     this.#outcome = { health, lastError, lastScrapeMs: at, durationMs, samples: scrape.samples };
     this.#failure = '';
     this.#report(problems);
@@ -227,15 +215,12 @@ export class RunningTarget {
   async #record(target: ScrapedTarget, at: Millis, write: (send: Send) => Work<void>): Promise<void> {
     const { clock, signal, record } = this.#ports;
     const bodies: Uint8Array[] = [];
-    const histogramBodies: Uint8Array[] = [];
     await runPaced(
-      write((request, hasHistograms) =>
-        (hasHistograms === true ? histogramBodies : bodies).push(compressSnappy(request)),
-      ),
+      write((request) => bodies.push(compressSnappy(request))),
       createPace(clock, signal),
     );
     signal.throwIfAborted();
-    record(target, { bodies, histogramBodies }, at);
+    record(target, bodies, at);
   }
 
   #failed(error: unknown): void {

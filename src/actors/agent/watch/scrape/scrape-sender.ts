@@ -5,7 +5,6 @@
 //   2. A scrape is sent after the one before it of the same target was answered, so the samples of a series arrive in order. The scrapes of
 //      different targets are sent together.
 //   3. The first request of a scrape, which has `up`, is stored before the others are sent.
-//   4. Native histograms are sent only after an answer has said that the cluster stores them whole.
 import { setMaxListeners } from 'node:events';
 import { cached } from '../../../../core/base/cached.ts';
 import { describeError, VedetteError } from '../../../../core/base/errors.ts';
@@ -36,8 +35,6 @@ export interface ScrapeSender {
   readonly counts: { readonly ackedRows: number; readonly rejectedFrames: number };
   /** Call this when a scrape was added to the queue. */
   recorded(): void;
-  /** True if the brokers have answered, and none has said that it stores native histograms. */
-  readonly refusesHistograms: () => boolean;
 }
 
 type Refusal = Pick<vedette.v1.WriteResponse, 'rejected' | 'reason'>;
@@ -54,21 +51,7 @@ const { scrapesInFlight, bytesInFlight, requestsInFlight, requestMs, retryBaseMs
 /** Single requests fail in every election, so the log has only the failures that last. */
 const ATTEMPTS_BEFORE_WARNING = 4;
 
-/** Reads in the answers whether the cluster stores native histograms. Once it does, it always will. */
-function watchAnswers(ports: ScrapeSenderPorts) {
-  let storesHistograms: boolean | null = null;
-  const clients: ScrapeSenderPorts['clients'] = (address) => ({
-    async write(request, options) {
-      const answer = await ports.clients(address).write(request, options);
-      storesHistograms ||= answer.storesHistograms;
-      return answer;
-    },
-  });
-  return { ports: { ...ports, clients }, storesHistograms: () => storesHistograms };
-}
-
-export function startScrapeSender(given: ScrapeSenderPorts): ScrapeSender {
-  const { ports, storesHistograms } = watchAnswers(given);
+export function startScrapeSender(ports: ScrapeSenderPorts): ScrapeSender {
   const { queue, signal } = ports;
   const counts = { ackedRows: 0, rejectedFrames: 0 };
   const reportFailure = createProblemLog('sending scraped samples', ports);
@@ -128,7 +111,6 @@ export function startScrapeSender(given: ScrapeSenderPorts): ScrapeSender {
     };
     if (mayJoin && waiting[0] !== undefined && (await writeJointly(waiting[0]))) waiting.shift();
     else await sendNext(1);
-    if (storesHistograms() === true) waiting.push(...scrape.histogramBodies);
     await Promise.all(Array.from({ length: Math.min(requestsInFlight, waiting.length) }, () => sendNext(Infinity)));
     if (signal.aborted || sequence < queue.firstSequence) return;
     reportFailure('');
@@ -142,7 +124,7 @@ export function startScrapeSender(given: ScrapeSenderPorts): ScrapeSender {
   }
 
   void sendQueue();
-  return { counts, recorded: () => wake(), refusesHistograms: () => storesHistograms() === false };
+  return { counts, recorded: () => wake() };
 }
 
 /** Never ends if the agent stops meanwhile. */

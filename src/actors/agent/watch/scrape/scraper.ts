@@ -25,7 +25,7 @@ import { createProblemLog } from '../../../../streams/problem-log.ts';
 import type { PageOptions } from './config-ports.ts';
 import type { ConfigTargets } from './config-targets.ts';
 import { watchEarlierTargets } from './earlier-targets.ts';
-import { type Bodies, RunningTarget, type RunningTargetPorts, type ScrapedTarget } from './running-target.ts';
+import { RunningTarget, type RunningTargetPorts, type ScrapedTarget } from './running-target.ts';
 import { type ScrapeSenderPorts, startScrapeSender } from './scrape-sender.ts';
 import { textfilePage } from './textfiles.ts';
 
@@ -202,19 +202,17 @@ export function startScraper(ports: ScraperPorts): Scraper {
     return running.has(key);
   }
 
-  function record({ key, job, labels, rules }: ScrapedTarget, bodies: Bodies, at: Millis): void {
+  function record({ key, job, labels, rules }: ScrapedTarget, bodies: Uint8Array[], at: Millis): void {
     // The session shows that the agent's own host is alive. With `honor_labels`, a page may be about any host.
     const showsLife = rules !== undefined && (rules.honorsLabels || labels['instance'] !== instanceName(hostId));
-    queue.append(vedette.v1.QueuedScrape.encode({ hostId, job, target: key, showsLife, ...bodies }).finish(), 1, at);
+    queue.append(vedette.v1.QueuedScrape.encode({ hostId, job, target: key, showsLife, bodies }).finish(), 1, at);
     sampledRows++;
     sender.recorded();
   }
 
   const sender = startScrapeSender({ ...ports, answered, signal });
-  const [own, targetPorts] = [
-    ownTargets(ports),
-    { ...ports, record, signal, refusesHistograms: sender.refusesHistograms },
-  ];
+  const own = ownTargets(ports);
+  const targetPorts = { ...ports, record, signal };
   const earlier = earlierTargets(ports, targetPorts);
   let given: readonly ScrapedTarget[] = [];
   let found: readonly ScrapedTarget[] = [];

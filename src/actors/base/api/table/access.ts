@@ -32,11 +32,6 @@ export const access = {
     query: {
       version: { about: 'The version that the caller has. The broker then waits a moment for a change.' },
       long: { about: 'The broker waits for up to ten seconds.', type: 'boolean' },
-      people: {
-        about:
-          'Has no effect. Without it, a broker of 0.6.0 leaves out the tokens that expire, and those of operators.',
-        type: 'boolean',
-      },
     },
     answer: 'KnownTokens',
   },

@@ -7,7 +7,6 @@ import { describeError, unavailable, VedetteError } from '../../../../core/base/
 import { covers, type HistoryFile, parseHistoryFile } from '../../../../core/data/history/files.ts';
 import type { BrokerId, LogIndex, ShardId } from '../../../../core/base/ids.ts';
 import { vedette } from '../../../../core/data/proto/proto.ts';
-import { asBlockName } from '../../../../core/migrations/parquet-names.ts';
 import type { MonitorClient } from '../../../base/api/monitor-client.ts';
 import {
   HISTORY_LEVELS,
@@ -62,11 +61,7 @@ export function createFileExchange(
     const remote = client(broker);
     if (remote === null) throw unavailable(`${broker} cannot be reached`);
     const answer = await remote.readHistory(HistoryRequest.encode(request).finish(), { forwarded: true });
-    const response = HistoryResponse.decode(answer);
-    // A broker of 0.6.0 may still be converting a file. Its block is then not found, and the next attempt gets it.
-    for (const field of ['names', 'damaged', 'accepted'] as const) response[field] = response[field].map(asBlockName);
-    response.expired = asBlockName(response.expired);
-    return response;
+    return HistoryResponse.decode(answer);
   }
 
   async function listingsAt(broker: BrokerId, shard: ShardId): Promise<readonly Listing[]> {

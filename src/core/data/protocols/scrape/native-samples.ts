@@ -8,9 +8,6 @@ import { type HistogramRules, type HistogramSample, withinLimits } from './histo
 import { PageSamples } from './page-samples.ts';
 import type { ScrapeOptions, Send } from './scrape-options.ts';
 
-export const histogramEncoder = (send: Send, messages: readonly Uint8Array[]): ScrapeEncoder =>
-  new ScrapeEncoder((request) => send(request, true), messages);
-
 export class NativeSamples {
   /** Their values are positions in `#messages`, because a list of values is fastest with only numbers. */
   readonly samples: PageSamples;
@@ -46,6 +43,6 @@ export class NativeSamples {
 
   /** @param isUp false if the scrape has failed. Then only stale markers are written. */
   *write(isUp: boolean, send: Send): Work<void> {
-    yield* this.samples.write({}, isUp && this.failure === '', histogramEncoder(send, this.#messages));
+    yield* this.samples.write({}, isUp && this.failure === '', new ScrapeEncoder(send, this.#messages));
   }
 }

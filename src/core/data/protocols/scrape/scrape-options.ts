@@ -4,8 +4,8 @@ import type { HistogramRules } from './histogram-rules.ts';
 import type { KnownSeries, LabelRules } from './known-series.ts';
 import type { PageShape } from './page-shape.ts';
 
-/** Takes a request that is not compressed. It has only native histograms, or none. */
-export type Send = (request: Uint8Array, hasHistograms?: boolean) => void;
+/** Takes a request that is not compressed. */
+export type Send = (request: Uint8Array) => void;
 
 /** The settings of a job of prometheus.yml for its pages. */
 export interface PageRules extends LabelRules {

@@ -19,7 +19,7 @@ import { ScrapeEncoder } from './encode-scrape.ts';
 import { countLines, splitLines } from './exposition.ts';
 import { type HistogramRules, type HistogramSample, ONLY_CLASSIC } from './histogram-rules.ts';
 import type { KnownSeries, Series } from './known-series.ts';
-import { histogramEncoder, NativeSamples } from './native-samples.ts';
+import { NativeSamples } from './native-samples.ts';
 import { PageSamples, SAMPLE_UNITS, Tally, type Written } from './page-samples.ts';
 import { PageShape } from './page-shape.ts';
 import { readProtobufPage } from './protobuf-page.ts';
@@ -57,7 +57,7 @@ function* restoreSeries(known: KnownSeries): Work<void> {
 export function* endSeries(known: KnownSeries, at: Millis, send: Send): Work<void> {
   yield* restoreSeries(known);
   yield* markAll(known, at, new ScrapeEncoder(send));
-  if (known.histograms !== null) yield* markAll(known.histograms, at, histogramEncoder(send, []));
+  if (known.histograms !== null) yield* markAll(known.histograms, at, new ScrapeEncoder(send, []));
 }
 
 function* markAll(known: KnownSeries, at: Millis, encoder: ScrapeEncoder): Work<void> {

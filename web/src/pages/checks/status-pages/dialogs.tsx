@@ -4,7 +4,7 @@ import { createStore } from 'solid-js/store';
 import { takePublicName, withoutAddress } from '../../../../../src/core/features/checks/guess.ts';
 import type { Attempt } from '../../../answers/change.ts';
 import { createSaver } from '../../../answers/save-document.ts';
-import { ApiError, type Json, request } from '../../../parts/api.ts';
+import { type Json, request } from '../../../parts/api.ts';
 import { Checkbox } from '../../../parts/checkbox.tsx';
 import { Field, FormDialog } from '../../../parts/form-dialog.tsx';
 import { ManualLink } from '../../../parts/manual-link.tsx';
@@ -94,18 +94,13 @@ export function NoteDialog(props: { name: string; onClose: () => void }) {
 
   async function save(attempt: Attempt): Promise<readonly string[]> {
     const body: Json<'NewStatusNote'> = {
+      id: attempt.id,
       text: form.text,
       kind: form.isPlanned ? 'maintenance' : 'incident',
       ...(form.start !== '' && { start: Date.parse(form.start) }),
       ...(form.end !== '' && { end: Date.parse(form.end) }),
     };
-    const publish = (note: typeof body) =>
-      request('POST /api/v1/status-pages/{name}/notes', { params: { name: props.name }, body: note });
-    await publish({ ...body, id: attempt.id }).catch((error: unknown) => {
-      // A broker of 0.6.0 refuses the field.
-      if (error instanceof ApiError && error.field === 'id') return publish(body);
-      throw error;
-    });
+    await request('POST /api/v1/status-pages/{name}/notes', { params: { name: props.name }, body });
     return [];
   }
 

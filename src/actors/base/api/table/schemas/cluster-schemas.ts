@@ -88,10 +88,6 @@ const ClusterStatus = z.object({
     .array(MissingHistory)
     .exactOptional()
     .describe('The brokers that lack history. Missing if there are none.'),
-  convertingHistory: z
-    .array(z.object({ broker: text, filesLeft: count.describe('Parquet files that wait for their conversion.') }))
-    .exactOptional()
-    .describe('Always missing: a broker converts its history before it listens.'),
   ringVersion: count.describe('The version of the layout: which broker has which shards.'),
   formats: z
     .object({
@@ -126,7 +122,7 @@ const BrokerFigures = z.object({
   patienceMs: count
     .exactOptional()
     .describe(
-      'The time for which a leader may be silent, while this broker has lately lacked processor time; 0 otherwise. 0.6.0 omits it.',
+      'The time for which a leader may be silent, while this broker has lately lacked processor time; 0 otherwise.',
     ),
   sessionsWaiting: count.describe('Agents that wait for their turn to send.'),
   subscriptions: count,
