@@ -101,6 +101,8 @@ test('a wrong histogram costs only itself, and the sender learns why', () => {
   for (const [wrong, reason] of [
     [{ positiveSpans: [{ offset: 0, length: 2 }] }, 'has spans that do not fit its counts'],
     [{ schema: -5 }, 'use -4 to 8'],
+    [{ ...custom, schema: 0, countInt: 3 }, 'has 2 values in its buckets, but the count 3'],
+    [{ ...custom, schema: 0, positiveSpans: [{ offset: 2_000, length: 2 }] }, 'a bucket that no number can be in'],
     [{ ...custom, schema: 0, countInt: 1 }, 'has 2 values in its buckets, but the count 1'],
     [custom, 'io.prometheus.write.v2.Request'],
     [{ ...custom, customValues: [2, 1] }, 'do not ascend'],

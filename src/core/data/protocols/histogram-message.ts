@@ -61,15 +61,18 @@ export function checkedHistogram(histogram: NativeHistogram): NativeHistogram | 
   const { schema, count, zeroThreshold, zeroCount, positive, negative, bounds } = histogram;
   if ([count, zeroCount, zeroThreshold].concat(positive.counts, negative.counts).some((number) => number < 0))
     return 'has a count or a zero threshold below 0';
-  // The count may be higher, because no bucket has NaN. Counts that are no integers have rounding errors.
+  // Observations of NaN are in no bucket, and make the sum NaN. Counts that are no integers have rounding errors.
   const inBuckets = positive.counts.concat(negative.counts).reduce((sum, one) => sum + one, zeroCount);
-  if (Number.isInteger(count) && inBuckets >= count + 1 && Number.isSafeInteger(inBuckets))
+  const agrees = inBuckets === count || (inBuckets < count && Number.isNaN(histogram.sum));
+  if (!agrees && Number.isSafeInteger(count) && Number.isSafeInteger(inBuckets))
     return `has ${inBuckets} values in its buckets, but the count ${count}`;
   if (schema !== CUSTOM_SCHEMA) {
     if (schema < SCHEMA_MIN || schema > RESERVED_SCHEMA_MAX)
       return `has the schema or scale ${schema}; use ${SCHEMA_MIN} to ${SCHEMA_MAX}`;
     if (Number.isNaN(zeroThreshold) || bounds.length > 0)
       return `has custom_values, or NaN as its zero threshold; the schema ${schema} allows neither`;
+    if (!isInRange(positive, schema) || !isInRange(negative, schema))
+      return `has a bucket that no number can be in; its index or offset does not fit the schema or scale ${schema}`;
     return withSchemaAtMost(histogram, SCHEMA_MAX);
   }
   if (!bounds.every((bound, at) => (at === 0 || bound > (bounds[at - 1] ?? 0)) && bound < Number.POSITIVE_INFINITY))
@@ -80,6 +83,10 @@ export function checkedHistogram(histogram: NativeHistogram): NativeHistogram | 
     return `has more custom buckets than its ${bounds.length} custom_values allow. Some versions of Prometheus leave these out of remote write 1.0: set protobuf_message: io.prometheus.write.v2.Request`;
   return histogram;
 }
+
+/** Numbers reach from 2^-1074 to 2^1024, and one further bucket counts infinite values. Senders round differently at these ends. */
+const isInRange = ({ indexes }: Buckets, schema: number): boolean =>
+  (indexes[0] ?? 0) >= -1075 * 2 ** schema - 1 && (indexes.at(-1) ?? 0) <= 1025 * 2 ** schema + 1;
 
 /** Null if the spans and the counts do not fit together. */
 function bucketsOf(

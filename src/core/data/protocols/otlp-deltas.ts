@@ -24,6 +24,8 @@ export interface Delta {
   readonly timeMs: Millis;
   /** A hash of the point and of its sender. It tells a repeat from another delta with the same time. */
   readonly fingerprint: number;
+  /** True if an equal value at its time proves no repeat: it covers no interval, and nobody has tried to store it before. */
+  readonly isNew?: boolean;
 }
 
 const { spanMaxMs, unknownSpanMs } = limits.deltas;
@@ -31,6 +33,13 @@ const { spanMaxMs, unknownSpanMs } = limits.deltas;
 /** A start that is missing, or further back than PromQL usually looks, would hide the first delta from `increase`. */
 export const usableStart = (startMs: Millis, timeMs: Millis): Millis =>
   startMs < timeMs && startMs > timeMs - spanMaxMs ? startMs : timeMs - unknownSpanMs;
+
+/**
+ * A sender reports each interval once, but may report a moment many times. For example, the Collector gives a count of log lines their own
+ * time, which often has whole seconds. Without a start, only a finer time tells one report from the next.
+ */
+export const coversNoInterval = (startNanos: number, timeNanos: number, timeMs: Millis): boolean =>
+  startNanos === 0 ? timeMs % 1_000 === 0 : startNanos >= timeNanos;
 
 /** The most that a delta takes in a proposal. */
 export function deltaBytes({ host, series, histogram }: Delta): number {

@@ -17,10 +17,9 @@ import { prometheusName } from '../prometheus/names.ts';
 import { opentelemetry } from '../proto/proto.ts';
 import { STALE } from '../series/sample-record.ts';
 import type { Work } from '../../base/work.ts';
-import { withoutEmptyBuckets } from '../histograms/arithmetic.ts';
-import type { Buckets, NativeHistogram } from '../histograms/native-histogram.ts';
-import { checkedHistogram } from './histogram-message.ts';
-import { type Delta, usableStart } from './otlp-deltas.ts';
+import type { NativeHistogram } from '../histograms/native-histogram.ts';
+import { coversNoInterval, type Delta, usableStart } from './otlp-deltas.ts';
+import { nativeOf, problemWithBuckets } from './otlp-histograms.ts';
 import { type Attributes, attributesOf, type Resource, resourcesOf, unitsOf } from './otlp-resources.ts';
 import { scopeLabelsOf } from './otlp-scopes.ts';
 import type { ReportedSeries } from './reported-series.ts';
@@ -49,8 +48,6 @@ interface Distribution extends DataPoint {
 type Sample = readonly [series: Named, value: number, more?: Labels];
 
 const NO_RECORDED_VALUE = 1;
-/** Prometheus gives this threshold to a histogram that names none. */
-const ZERO_THRESHOLD = 1e-128;
 const NANOS_PER_MS = 1e6;
 /** `target_info` has one sample in this time. PromQL looks back five times as far. */
 const INFO_EVERY_MS = 60_000;
@@ -131,9 +128,9 @@ class ResourceReader {
     }
     for (const point of histogram?.dataPoints ?? []) {
       const [bounds, counts] = [point.explicitBounds ?? [], point.bucketCounts ?? []];
-      if (counts.length !== bounds.length + 1 && counts.length > 0) {
-        const found = `${counts.length} bucketCounts and ${bounds.length} explicitBounds`;
-        reject(`has ${found}; it needs one count more than bounds`);
+      const problem = problemWithBuckets(bounds, counts, isStale(point) ? null : (point.count ?? 0));
+      if (problem !== '') {
+        reject(problem);
         continue;
       }
       const bucket = part(metric, '_bucket');
@@ -150,7 +147,7 @@ class ResourceReader {
       yield* this.#add(point, false, [...quantiles, ...totals(metric, point)]);
     }
     for (const point of exponentialHistogram?.dataPoints ?? []) {
-      const native = isStale(point) ? null : checkedHistogram(nativeOf(point));
+      const native = isStale(point) ? null : nativeOf(point);
       if (typeof native === 'string') {
         reject(native);
         continue;
@@ -238,6 +235,7 @@ class ResourceReader {
       startMs: usableStart(Math.round((startTimeUnixNano ?? 0) / NANOS_PER_MS), timeMs),
       timeMs,
       fingerprint: hash32(JSON.stringify([this.#sender, startTimeUnixNano, timeUnixNano, values, histogram])),
+      ...(coversNoInterval(startTimeUnixNano ?? 0, timeUnixNano ?? 0, timeMs) && { isNew: true }),
     };
     yield* batch.addDelta(histogram ? { ...delta, histogram } : delta);
   }
@@ -259,24 +257,6 @@ const labelsOf = (some: Labels, more: Labels = {}): Labels =>
       .filter(([, text]) => text !== '')
       .sort(([a], [b]) => (a < b ? -1 : 1)),
   );
-
-/** OTLP numbers a bucket by its lower bound, and Prometheus by its upper one. OTLP also lists empty buckets, which must not count toward limits. */
-function indexed(buckets?: opentelemetry.proto.collector.metrics.v1.IBuckets | null): Buckets {
-  const counts = buckets?.bucketCounts ?? [];
-  return withoutEmptyBuckets({ indexes: counts.map((_, at) => (buckets?.offset ?? 0) + at + 1), counts });
-}
-
-const nativeOf = (point: opentelemetry.proto.collector.metrics.v1.IIgnoredDataPoint): NativeHistogram => ({
-  schema: point.scale ?? 0,
-  count: point.count ?? 0,
-  sum: point.sum ?? 0,
-  zeroThreshold: point.zeroThreshold || ZERO_THRESHOLD,
-  zeroCount: point.zeroCount ?? 0,
-  positive: indexed(point.positive),
-  negative: indexed(point.negative),
-  bounds: [],
-  resetHint: 'unknown',
-});
 
 function totals(metric: Metric, point: Distribution): Sample[] {
   const count: Sample = [part(metric, '_count'), point.count ?? 0];
