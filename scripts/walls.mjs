@@ -81,6 +81,8 @@ const TIME_AND_RANDOM = new RegExp(
 );
 const RXJS_TIMERS =
   /import\s*(?:type\s*)?\{[^}]*\b(interval|timer|delay|delayWhen|bufferTime|debounceTime|throttleTime|auditTime|sampleTime|windowTime|timeout|timeoutWith|timestamp|timeInterval|animationFrames|asyncScheduler|asapScheduler|queueScheduler|animationFrameScheduler|retry|repeat)\b[^}]*\}\s*from\s*['"]rxjs/;
+/** These subscribe to their source by themselves, and catch what `consume` passes to the sender. */
+const RXJS_SHARING = /import\s*\{[^}]*\b(share\w*|connect|connectable|multicast|publish\w*)\b[^}]*\}\s*from\s*['"]rxjs/;
 const RXJS_WHOLE = /import\s*\*\s*as\s+\w+\s+from\s*['"]rxjs/;
 const LIVE_ACTORS =
   /\binvoke\s*:|\b(?:spawn|spawnChild|sendTo|sendParent|forwardTo|stopChild|createActor|fromPromise|fromObservable|fromCallback)\s*\(/;
@@ -263,6 +265,13 @@ function checkLines(file, text) {
   const timer = RXJS_TIMERS.exec(text);
   if (timer !== null)
     complain(file, lineOf(text, timer.index), `law 9: ${timer[1]} of rxjs uses timers; use src/streams instead`);
+  const sharing = RXJS_SHARING.exec(text);
+  if (sharing !== null)
+    complain(
+      file,
+      lineOf(text, sharing.index),
+      `${sharing[1]} of rxjs keeps exceptions from the sender; consume the stream into a Channel of src/streams/channel.ts`,
+    );
   const whole = RXJS_WHOLE.exec(text);
   if (whole !== null) complain(file, lineOf(text, whole.index), 'law 9: import from rxjs by name');
 }

@@ -7,7 +7,7 @@
 //   1. A message is delivered within `next`, so a stream changes neither the order of events nor the turn of the clock.
 //   2. If a consumer throws, `next` throws. So a failed assertion ends the process, or the simulation, at the message that caused it.
 //   3. The newest subscriber gets a message first. So a watcher sees a message before it sees what the consumer makes of it.
-import { Observable, type Observer, type Subscriber, Subscription } from 'rxjs';
+import { Observable, type Observer, Subscriber, Subscription, type TeardownLogic } from 'rxjs';
 
 const NOBODY: readonly never[] = [];
 
@@ -46,28 +46,54 @@ function rethrow(error: unknown): never {
 const nothing = () => {};
 
 /**
- * Passes the messages of a stream to an observer, and catches nothing. RxJS 7 wraps every observer in a try/catch, unless it is also a
- * Subscription, as this one is. test/unit/streams/channel.test.ts fails if a later version changes that.
+ * Passes the messages of a stream to an observer, and its exceptions to the sender. It relies on two habits of RxJS 7, and
+ * test/unit/streams/channel.test.ts fails if a later version changes them:
+ *
+ *   - RxJS wraps every observer in a try/catch, unless it is also a Subscription, as this one is.
+ *   - An operator adds its subscriber to the next one. So `add` finds all subscribers between the sources and this one.
+ *
+ * An operator that catches an exception ends the stream. So the exception is held while operators are on the stack, and the subscriber that
+ * the sender has called throws it.
  */
 class Consumer<Message> extends Subscription implements Observer<Message> {
   /** Null once the stream has ended, or the consumer has unsubscribed. */
   #observer: Observer<Message> | null;
+  #isInOperators = false;
+  #held: unknown[] | null = null;
 
   constructor(observer: Observer<Message>) {
     super();
     this.#observer = observer;
   }
 
+  /** A source may send at once. Then the sender is the caller, who gets no subscription to end. */
+  start(source: Observable<Message>): void {
+    try {
+      this.#enter(() => source.subscribe(this), source, undefined);
+    } catch (error) {
+      this.unsubscribe();
+      throw error;
+    }
+  }
+
   next(message: Message): void {
-    this.#observer?.next(message);
+    const observer = this.#observer;
+    if (observer === null) return;
+    if (this.#isInOperators) this.#leave(observer.next, message);
+    else observer.next(message);
   }
 
   error(error: unknown): void {
-    this.#end((observer) => observer.error(error));
+    this.#end(this.#observer?.error, error);
   }
 
   complete(): void {
-    this.#end((observer) => observer.complete());
+    this.#end(this.#observer?.complete, undefined);
+  }
+
+  override add(teardown: TeardownLogic): void {
+    this.#guard(teardown);
+    super.add(teardown);
   }
 
   override unsubscribe(): void {
@@ -75,22 +101,64 @@ class Consumer<Message> extends Subscription implements Observer<Message> {
     super.unsubscribe();
   }
 
-  #end(notify: (observer: Observer<Message>) => void): void {
-    const observer = this.#observer;
-    if (observer === null) return;
+  #end<Value>(notify: ((value: Value) => void) | undefined, value: Value): void {
+    if (notify === undefined) return;
     this.#observer = null;
     try {
-      notify(observer);
+      if (this.#isInOperators) this.#leave(notify, value);
+      else notify(value);
     } finally {
       this.unsubscribe();
     }
   }
+
+  #guard(subscriber: TeardownLogic): void {
+    if (!(subscriber instanceof Subscriber) || Object.hasOwn(subscriber, 'add')) return;
+    const { add, next, error, complete } = subscriber;
+    subscriber.add = (teardown) => {
+      this.#guard(teardown);
+      add.call(subscriber, teardown);
+    };
+    subscriber.next = (message) => this.#enter(next, subscriber, message);
+    subscriber.error = (reason) => this.#enter(error, subscriber, reason);
+    subscriber.complete = () => this.#enter(complete, subscriber, undefined);
+  }
+
+  /** Calls operators. If a sender does so, this throws what the observer has thrown behind them. */
+  #enter<Value>(method: (value: Value) => unknown, target: object, value: Value): void {
+    if (this.#isInOperators) return void method.call(target, value);
+    this.#isInOperators = true;
+    try {
+      method.call(target, value);
+    } catch (error) {
+      (this.#held ??= []).push(error);
+    }
+    const held = this.#held;
+    this.#isInOperators = false;
+    this.#held = null;
+    if (held !== null)
+      throw held.length === 1 ? held[0] : new AggregateError(held, 'a consumer has failed several times');
+  }
+
+  /** Calls the observer from within operators. If it sends to its own stream, it is a sender like any other. */
+  #leave<Value>(notify: (value: Value) => void, value: Value): void {
+    let held = this.#held;
+    this.#isInOperators = false;
+    this.#held = null;
+    try {
+      notify(value);
+    } catch (error) {
+      (held ??= []).push(error);
+    }
+    this.#isInOperators = true;
+    this.#held = held;
+  }
 }
 
 /**
- * Subscribes code that does the work of the process. What it throws reaches the sender of the message (invariant 2).
- * `source.subscribe(consumer)` would catch it, let the process go on, and throw it later from a real timer, which no simulation controls.
- * This holds for a source with at most one operator, such as `merge` or `take`. With more, RxJS ends the subscription and drops the exception.
+ * Subscribes code that does the work of the process. What it throws reaches the sender of the message (invariant 2), also behind operators,
+ * and the stream goes on. `source.subscribe(consumer)` would catch it, let the process go on, and throw it later from a real timer, which no
+ * simulation controls. If the function of an operator throws, the stream ends with that error. Without `error`, the sender gets that, too.
  */
 export function consume<Message>(
   source: Observable<Message>,
@@ -101,7 +169,9 @@ export function consume<Message>(
     error = rethrow,
     complete = nothing,
   } = typeof consumer === 'function' ? { next: consumer } : consumer;
-  return source.subscribe(new Consumer<Message>({ next, error, complete }));
+  const subscription = new Consumer<Message>({ next, error, complete });
+  subscription.start(source);
+  return subscription;
 }
 
 export interface Routes<Key, Message> {

@@ -54,6 +54,7 @@ const violations: [what: string, file: string, text: string, law: RegExp][] = [
   ['streams draw by themselves', 'src/streams/s.ts', 'const x = Math.random();', /law 9/],
   ['the simulator measures', 'scenarios/engine/sim/s.ts', 'const t = performance.now();', /law 9/],
   ['rxjs owns time', 'src/actors/agent/a.ts', "import { map, debounceTime } from 'rxjs';", /law 9/],
+  ['rxjs catches for all', 'src/actors/agent/a.ts', "import { map, share } from 'rxjs';", /into a Channel/],
   ['all of rxjs', 'src/actors/agent/a.ts', "import * as rx from 'rxjs';", /law 9/],
   ['timers by another door', 'src/streams/s.ts', "import { scheduler } from 'node:timers/promises';", /law 9/],
   ['the tick of the process', 'src/actors/agent/a.ts', 'process.nextTick(() => {});', /law 9/],

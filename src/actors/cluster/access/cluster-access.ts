@@ -1,5 +1,5 @@
 // Tokens, logins and the audit log on a broker. They are part of the control group's state, so every broker knows them.
-import { distinctUntilChanged, map, type Observable, share, skip, startWith } from 'rxjs';
+import { distinctUntilChanged, map, type Observable, skip, startWith } from 'rxjs';
 import type { AuditRecord } from '../../../core/features/control/audit-log.ts';
 import type { ControlState } from '../../../core/features/control/control-state.ts';
 import { invalidArgument } from '../../../core/base/errors.ts';
@@ -26,6 +26,7 @@ import {
   tokenWithId,
 } from './tokens.ts';
 import type { Json } from '../../base/api/table/json.ts';
+import { Channel, consume } from '../../../streams/channel.ts';
 
 export interface ClusterTokens extends Tokens, Pick<DocumentStore<Token>, 'completeness' | 'remove'> {
   /** Resolves when this broker has applied all changes that were committed before the call. Rejects without a majority. */
@@ -104,6 +105,10 @@ export function createClusterAccess(ports: ClusterAccessPorts): ClusterAccess {
     sweep(loginKind.name, logins, 0, ports);
   });
   const trail = createAuditTrail(ports);
+  // Every open stream subscribes to this.
+  const tokenChanges = new Channel<void>();
+  const lists = changes.pipe(startWith(undefined), map(current), distinctUntilChanged(), skip(1));
+  const following = consume(lists, () => tokenChanges.next());
 
   return {
     tokens: {
@@ -118,15 +123,7 @@ export function createClusterAccess(ports: ClusterAccessPorts): ClusterAccess {
       get all() {
         return current();
       },
-      changes: changes.pipe(
-        startWith(undefined),
-        map(current),
-        distinctUntilChanged(),
-        skip(1),
-        map(() => undefined),
-        // Shared, because every open stream subscribes to this.
-        share(),
-      ),
+      changes: tokenChanges,
       async create(request) {
         const { role, name = '', labels = {}, expires } = request;
         checkBoundLabels(labels);
@@ -159,6 +156,7 @@ export function createClusterAccess(ports: ClusterAccessPorts): ClusterAccess {
     audit: () => state.audit.all.toReversed().map(shown),
     ...trail,
     stop() {
+      following.unsubscribe();
       trail.stop();
       sweeping.cancel();
       uses.stop();
