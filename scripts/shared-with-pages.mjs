@@ -23,6 +23,7 @@ export const SHARED_WITH_PAGES = [
   'src/core/base/net/url.ts',
   'src/core/base/severity.ts',
   'src/core/base/text/did-you-mean.ts',
+  'src/core/base/text/escapes.ts',
   'src/core/base/text/json-comments.ts',
   'src/core/base/text/loose-json.ts',
   'src/core/base/text/regex-size.ts',

@@ -38,7 +38,7 @@ const API_TYPES = 'src/actors/base/api/table/json.ts';
 /** The client also runs in browsers. Only its entry for Node.js may import more than this. */
 const CLIENT = 'src/client/';
 const CLIENT_FOR_NODE = 'src/client/node.ts';
-const CLIENT_IMPORTS = ['rxjs', 'src/core/data/protocols/wire-reader.ts'];
+const CLIENT_IMPORTS = ['rxjs', 'src/core/data/model/names.ts', 'src/core/data/protocols/wire-reader.ts'];
 /** Folders without I/O, with the packages that they may import. */
 const PURE_PACKAGES = {
   'src/core': ['@prometheus-io/lezer-promql', 're2js'],
@@ -115,6 +115,13 @@ const VARINT = /\/ (?:128|0x80)\)|\*= (?:128|0x80)\b|& (?:127|0x7f)\b/;
 const VARINT_FILE = 'src/core/base/varint.ts';
 const EVICTION = /\.size (?:>=?|===) [^=]*\) [\w.#]+\.clear\(\)|\.delete\((?:oldest\)|.*\.next\(\)\.value)/;
 const EVICTION_FILE = 'src/core/base/bounded-map.ts';
+const REPLACING = /\bwriteFile(?:Sync)?\(`[^`]*\.(?:new|next|tmp)`|\bnewPath = `/;
+const REPLACING_FILE = 'src/actors/base/stores/disk/disk.ts';
+/** A class with `^`, `$` and `|` whose matches get a backslash; and the escape of a line break. */
+const REGEXP_ESCAPE = /\(\/\[(?=\S*\^)(?=\S*\$)(?=\S*\|)\S*\]\/\w*, '\\\\\$&'/;
+const LABEL_ESCAPE = /replaceAll\('\\n', (?:'\\\\n'|String\.raw)/;
+const ESCAPES_FILE = 'src/core/base/text/escapes.ts';
+const GLOB = /\.replace(?:All)?\((?:'\*'|\/\\\*\+?\/g), '\.\*'\)/;
 const PLATFORM = /\bprocess\.platform\b/;
 const PLATFORM_FILE = 'src/actors/base/stores/platform.ts';
 
@@ -245,6 +252,10 @@ function checkLines(file, text) {
     [file !== PLATFORM_FILE, PLATFORM, (found) => `use ${PLATFORM_FILE} instead of ${found}`],
     [file !== VARINT_FILE, VARINT, () => `use ${VARINT_FILE} to read or write a varint`],
     [file !== EVICTION_FILE, EVICTION, () => `use BoundedMap of ${EVICTION_FILE} to limit a map`],
+    [file !== REPLACING_FILE, REPLACING, () => 'use replaceFile or replaceNodeFile of src/actors/base/stores/disk'],
+    [file !== ESCAPES_FILE, REGEXP_ESCAPE, () => `use escapeRegExp of ${ESCAPES_FILE}`],
+    [file !== ESCAPES_FILE, LABEL_ESCAPE, () => `use quoteLabel or escapeLabel of ${ESCAPES_FILE}`],
+    [true, GLOB, () => 'use compileGlob or globPattern of src/core/data/model/names.ts'],
     [isPure, IO_GLOBALS, (found) => `law 1: ${found} does I/O; use events and effects instead`],
     [isIn(file, QUERY_FOLDERS), WINDOW, (found) => `law 6: use actors/query/reader/reader.ts instead of ${found}`],
     [

@@ -2,6 +2,7 @@
 // again. The requests overlap, and it emits what it has not seen yet.
 import { Observable } from 'rxjs';
 import type { Json } from '../actors/base/api/table/json.ts';
+import { compileGlob } from '../core/data/model/names.ts';
 import { ApiError, isRefusal, isTransient } from './api-error.ts';
 import type { Request } from './request.ts';
 
@@ -50,12 +51,11 @@ function checkOptions(options: TransitionsWatch): void {
 
 /** False if that is not known, because a process does not answer. */
 async function matchesNothing(request: Request, glob: string, first: Answer, signal: AbortSignal): Promise<boolean> {
-  const escaped = glob.replace(/[\\^$.+()[\]{}|]/g, '\\$&');
-  const pattern = new RegExp(`^${escaped.replaceAll('?', '.').replace(/\*+/g, '.*')}$`, 'su');
-  if (glob === '' || first.transitions.some(({ id }) => pattern.test(id))) return false;
+  const matches = compileGlob(glob);
+  if (glob === '' || first.transitions.some(({ id }) => matches(id))) return false;
   const q = glob.split(/[*?]/).reduce((longest, part) => (part.length > longest.length ? part : longest));
   const list = await request('GET /api/v1/machines', { query: { q }, signal }).catch(() => null);
-  return list?.complete === true && !list.machines.some(({ id }) => pattern.test(id));
+  return list?.complete === true && !list.machines.some(({ id }) => matches(id));
 }
 
 /** Returns a function that picks the new transitions of an answer. @param since no later request reaches further back. */

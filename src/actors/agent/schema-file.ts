@@ -1,7 +1,7 @@
 // The file of a schema table (schema-table.ts). A new schema is appended (schema-changes.ts). After a start, and when most of the file is no
 // longer needed, it is written as schemas.new, synced and renamed.
 import { describeError, hasCode } from '../../core/base/errors.ts';
-import type { Disk, DiskFile } from '../base/stores/disk/disk.ts';
+import { type Disk, type DiskFile, replaceFile } from '../base/stores/disk/disk.ts';
 import { setAside, unusableText } from '../base/stores/queue/queue-files.ts';
 import type { DiskWithTail } from '../base/stores/queue/queue-tails.ts';
 import { decodeFile, type StoredSchema } from './schema-changes.ts';
@@ -66,22 +66,14 @@ export class SchemaTableFile {
   }
 
   rewrite(bytes: Uint8Array): void {
-    const { disk, directory } = this.#ports;
-    const newPath = `${this.path}.new`;
-    if (disk.exists(newPath)) disk.remove(newPath);
-    const file = disk.open(newPath, 'create');
-    try {
-      file.writeSync(bytes, 0);
-      file.syncSync();
-    } finally {
-      file.close();
-    }
-    this.close();
-    this.size = null;
-    if (this.isDamaged) setAside(this.#ports, this.path);
-    this.isDamaged = false;
-    disk.rename(newPath, this.path);
-    disk.syncDirectory(directory);
+    replaceFile(this.#ports.disk, this.path, bytes, {
+      beforeRename: () => {
+        this.close();
+        this.size = null;
+        if (this.isDamaged) setAside(this.#ports, this.path);
+        this.isDamaged = false;
+      },
+    });
     this.size = bytes.length;
   }
 

@@ -1,5 +1,5 @@
 // Reads the files of a stack for the server that follows them. Their paths are those of the other services' containers.
-import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { emptyRuleFile, type RuleFile } from '../../actors/features/provisioning/rule-file.ts';
 import type { StackFiles } from '../../actors/features/provisioning/stack/follow.ts';
 import { checkZone } from '../../core/alerts/send/weekly.ts';
@@ -10,6 +10,7 @@ import { type Mount, realPath, mountsOf } from '../common/files/mounts.ts';
 import { readTextFile } from '../common/files/read-file.ts';
 import { readDashboards } from '../manage/dashboards/dashboard-files.ts';
 import { dashboardFolders, dashboardsBelow } from './grafana-files.ts';
+import { replaceNodeFile } from '../../actors/base/stores/disk/replace-node-file.ts';
 
 const MOUNTS = '/proc/self/mountinfo';
 
@@ -62,9 +63,6 @@ export function stackFilesOf(values: Values): StackFiles {
     readDashboards: (path) => readDashboards([path], () => {}),
     checkMounts,
     load: (path) => (existsSync(path) ? readFileSync(path, 'utf8') : null),
-    save(path, text) {
-      writeFileSync(`${path}.new`, text, { flush: true });
-      renameSync(`${path}.new`, path);
-    },
+    save: replaceNodeFile,
   };
 }

@@ -1,6 +1,6 @@
 // Keeps the progress of an unfinished import in a file of the user, so that the same command continues it.
 import { createHash } from 'node:crypto';
-import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describeFileError } from '../../core/base/errors.ts';
@@ -8,6 +8,7 @@ import type { Millis } from '../../core/base/ids.ts';
 import { isObject } from '../../core/base/is-object.ts';
 import { hint } from '../common/process/process.ts';
 import type { Tally } from './copy-slice.ts';
+import { replaceNodeFile } from '../../actors/base/stores/disk/replace-node-file.ts';
 
 /** All samples from `fromMs` to before `nextMs` are stored. */
 export interface ImportState {
@@ -34,7 +35,8 @@ export function openStateFile(identity: readonly unknown[]): StateFile {
     try {
       act();
     } catch (error) {
-      if (!hasWarned) hint(`warning: ${describeFileError(path, error)}. To continue after a stop, use --since`);
+      const problem = describeFileError(path, (error as Error).cause ?? error);
+      if (!hasWarned) hint(`warning: ${problem}. To continue after a stop, use --since`);
       hasWarned = true;
     }
   }
@@ -53,8 +55,7 @@ export function openStateFile(identity: readonly unknown[]): StateFile {
     save: (state) =>
       change(() => {
         mkdirSync(dirname(path), { recursive: true });
-        writeFileSync(`${path}.new`, JSON.stringify(state));
-        renameSync(`${path}.new`, path);
+        replaceNodeFile(path, JSON.stringify(state));
       }),
     remove: () => change(() => rmSync(path, { force: true })),
   };

@@ -2,7 +2,7 @@
 // neither end the string nor act as a regular expression.
 import { globPattern } from '../../../src/core/data/model/names.ts';
 import { treeOf } from './read-query.ts';
-import { escaped } from './write-query.ts';
+import { escapeRegExp } from '../../../src/core/base/text/escapes.ts';
 
 export const HOSTS_MATCHER = 'instance=~"$hosts"';
 /** A comment, or a string with the operator before it. */
@@ -28,13 +28,13 @@ function sharedLength(texts: readonly string[]): number {
 
 /** A regular expression for exactly these names. A query has a limited length, so a long list has what they share, such as a domain, only once. */
 export function namesPattern(names: readonly string[]): string {
-  const plain = withoutQuotes(names.map(escaped).join('|')) || '[^\\s\\S]';
+  const plain = withoutQuotes(names.map(escapeRegExp).join('|')) || '[^\\s\\S]';
   if (plain.length <= PLAIN_MAX || !names.every((name) => /^[\w.:-]+$/.test(name))) return plain;
   const start = sharedLength(names);
   const end = sharedLength(names.map((name) => name.slice(start).split('').reverse().join('')));
   const [first = ''] = names;
-  const own = names.map((name) => escaped(name.slice(start, name.length - end)));
-  return `${escaped(first.slice(0, start))}(${own.join('|')})${escaped(first.slice(first.length - end))}`;
+  const own = names.map((name) => escapeRegExp(name.slice(start, name.length - end)));
+  return `${escapeRegExp(first.slice(0, start))}(${own.join('|')})${escapeRegExp(first.slice(first.length - end))}`;
 }
 
 /** A regular expression for names and globs, which also match with a port. Without any, it matches all hosts. */

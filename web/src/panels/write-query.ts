@@ -2,9 +2,7 @@
 import { globPattern, isGlob } from '../../../src/core/data/model/names.ts';
 import { operatorAcross } from '../../../src/core/data/prometheus/across.ts';
 import { anyNameOf, type Measure, promqlLabel, promqlName } from './promql-names.ts';
-
-/** A regular expression for exactly this text. */
-export const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+import { escapeRegExp } from '../../../src/core/base/text/escapes.ts';
 
 /** Grafana's macros, such as `$__rate_interval` and `${__range_s}`. They are filled in when a query is sent, also in strings. */
 const MACRO = /\$__\w+|\$\{__\w+(?::[^}"]{1,50})?\}|\[\[__\w+\]\]/g;
@@ -28,7 +26,7 @@ const matches = (label: string, patterns: readonly string[]): string =>
 /** Matches exactly these values. Without any, it is an empty matcher. */
 export function oneOf(label: string, values: readonly string[]): string {
   const distinct = [...new Set(values)];
-  return distinct.length === 1 ? equals(label, distinct.join()) : matches(label, distinct.map(escaped));
+  return distinct.length === 1 ? equals(label, distinct.join()) : matches(label, distinct.map(escapeRegExp));
 }
 
 /** Like `oneOf`, but `*` and `?` stand for other characters. */
@@ -54,7 +52,9 @@ export function translate(written: string, [first = '', ...more]: readonly strin
     return like(promqlLabel(label.trim()), [value.trim().replace(/^"([^]*)"$/, '$1')]);
   });
   const name = isGlob(metric) ? null : promqlName(metric, measure);
-  const pattern = isGlob(metric) ? globPattern(metric.replaceAll('.', '_')) : `${anyNameOf(metric)}|${escaped(metric)}`;
+  const pattern = isGlob(metric)
+    ? globPattern(metric.replaceAll('.', '_'))
+    : `${anyNameOf(metric)}|${escapeRegExp(metric)}`;
   return selector(name ?? '', name === null ? `__name__=~${JSON.stringify(pattern)}` : '', first, ...own, ...more);
 }
 

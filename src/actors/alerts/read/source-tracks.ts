@@ -16,6 +16,7 @@ import { runWork } from '../../../streams/run-work.ts';
 import type { AlertContext } from '../context.ts';
 import { resultSeries, seriesAt } from './promql-values.ts';
 import { ruleSamples, samplesBySeries } from './rule-samples.ts';
+import { escapeRegExp } from '../../../core/base/text/escapes.ts';
 
 export type TrackPorts = Pick<AlertContext, 'promql' | 'pool' | 'clock'>;
 export type SourcePorts = TrackPorts & Pick<AlertContext, 'list'>;
@@ -61,7 +62,7 @@ const quoted = (text: string): string => JSON.stringify(text);
 const groupText = (by: readonly string[]): string => [...new Set([...SOURCE_LABELS, ...by])].map(quoted).join();
 
 function selectorText(matchers: readonly Matcher[], { instances }: Scope): string {
-  const value = instances?.map((name) => name.replaceAll(/[\\.+*?^$()[\]{}|]/g, '\\$&')).join('|') ?? '';
+  const value = instances?.map(escapeRegExp).join('|') ?? '';
   const named = instances === null || instances.length > instancesMax ? [] : [{ label: 'instance', op: '=~', value }];
   return `{${[...matchers, ...named].map((one) => `${quoted(one.label)}${one.op}${quoted(one.value)}`).join()}}`;
 }

@@ -1,12 +1,13 @@
 // Matches request paths against the patterns of routes, and makes paths from them.
 import { invalidArgument } from '../../../core/base/errors.ts';
+import { escapeRegExp } from '../../../core/base/text/escapes.ts';
 
 /** Compiles a pattern such as `/a/{id}/b`. The result returns the decoded parameters of a path, or null if it does not match. */
 export function compilePath(pattern: string, takesRest = false): (path: string) => Record<string, string> | null {
   const names: string[] = [];
   const expression = pattern.split('/').map((part, at, parts) => {
     const name = /^\{(\w+)\}$/.exec(part)?.[1];
-    if (name === undefined) return part.replace(/[.*+?^$()|[\]\\]/g, '\\$&');
+    if (name === undefined) return escapeRegExp(part);
     names.push(name);
     return takesRest && at === parts.length - 1 ? '(.*)' : '([^/]+)';
   });

@@ -1,6 +1,7 @@
 // Defines the metrics of a process, and formats them as Prometheus text (version 0.0.4). A broker also reports them as rows.
 import { BOUNDS, type Histogram } from '../../../core/data/model/histogram.ts';
 import type { Labels } from '../../../core/data/model/labels.ts';
+import { quoteLabel } from '../../../core/base/text/escapes.ts';
 
 export interface ProcessFigures {
   readonly residentBytes: number;
@@ -52,10 +53,8 @@ export function processMetrics(figures: ProcessFigures): readonly Metric[] {
   ];
 }
 
-const escaped = (text: string): string => text.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n');
-
 function line(name: string, labels: Labels, value: number): string {
-  const pairs = Object.entries(labels).map(([label, text]) => `${label}="${escaped(text)}"`);
+  const pairs = Object.entries(labels).map(([label, text]) => `${label}=${quoteLabel(text)}`);
   return `${name}${pairs.length === 0 ? '' : `{${pairs.join()}}`} ${value}\n`;
 }
 

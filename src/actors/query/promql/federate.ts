@@ -11,6 +11,7 @@ import { each, sorted, type Work } from '../../../core/base/work.ts';
 import { checkAnswerBytes } from './encode-result.ts';
 import { type Newest, protobufPage } from './federate-protobuf.ts';
 import { selectorsFrom } from './prometheus-parameters.ts';
+import { quoteLabel } from '../../../core/base/text/escapes.ts';
 
 export const FEDERATE_PATH = 'federate';
 /** A scraper has this in its header `Accept` if it can read names in quotes. It then travels to the broker as a parameter. */
@@ -46,7 +47,7 @@ export function* federate(parameters: URLSearchParams, now: Millis, warnings: Wa
     // Without an empty `instance`, the scraper would add its own.
     const pairs = Object.entries({ instance: '', ...labels })
       .sort(([a], [b]) => (a < b ? -1 : 1))
-      .map(([label, text]) => `${nameText(label, UNUSUAL_IN_LABEL)}=${quoted(text)}`);
+      .map(([label, text]) => `${nameText(label, UNUSUAL_IN_LABEL)}=${quoteLabel(text)}`);
     const series = name.startsWith('"') ? `{${name},${pairs.join(',')}}` : `${name}{${pairs.join(',')}}`;
     output.write(`${series} ${numberText(value)} ${atMs}\n`);
     checkAnswerBytes(output.length);
@@ -90,9 +91,7 @@ function* addNewest(
   warnings.push({ kind: 'missing', message: `${changed} series are left out, because their samples kept changing` });
 }
 
-const quoted = (text: string): string => `"${text.replaceAll(/["\\]/g, '\\$&').replaceAll('\n', '\\n')}"`;
-
-const nameText = (name: string, unusual: RegExp): string => (name.search(unusual) < 0 ? name : quoted(name));
+const nameText = (name: string, unusual: RegExp): string => (name.search(unusual) < 0 ? name : quoteLabel(name));
 
 /**
  * Replaces unusual characters with underscores, as Prometheus does. A series is left out if it would then be the same as another one, or have

@@ -1,11 +1,12 @@
 // The files of --acme-dir. Each authority has a folder, so that a certificate of a test authority is not taken for a real one.
 import { X509Certificate } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { toUrl } from '../../../core/base/net/url.ts';
 import type { Validity } from '../../dashboard/renewal.ts';
 import type { Order } from './order.ts';
+import { replaceNodeFile } from '../../base/stores/disk/replace-node-file.ts';
 
 export interface DomainCertificate extends Validity {
   readonly context: SecureContext;
@@ -25,10 +26,7 @@ function parse(pem: string): DomainCertificate {
   return { context, fromMs: Date.parse(validFrom), toMs: Date.parse(validTo) };
 }
 
-function save(path: string, text: string): void {
-  writeFileSync(`${path}.new`, text, { mode: 0o600, flush: true });
-  renameSync(`${path}.new`, path);
-}
+const save = (path: string, text: string): void => replaceNodeFile(path, text, { permissions: 0o600 });
 
 export function openCertificateStore(directory: string, order: Omit<Order, 'accountKey'>): CertificateStore {
   const folder = join(directory, toUrl(order.directoryUrl).hostname);

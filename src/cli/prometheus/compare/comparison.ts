@@ -3,6 +3,7 @@ import type { Millis } from '../../../core/base/ids.ts';
 import { labelsText } from '../../../core/data/promql/samples.ts';
 import { targetOf } from '../own-scrapes.ts';
 import type { Api, Labels, Prometheus } from '../systems.ts';
+import { escapeRegExp } from '../../../core/base/text/escapes.ts';
 
 export interface Systems {
   readonly from: Prometheus;
@@ -51,8 +52,7 @@ export function keyAmong(theirs: { has(key: string): boolean }, labels: Labels, 
 }
 
 /** A quoted regular expression that matches these texts. */
-export const anyOf = (texts: readonly string[]): string =>
-  JSON.stringify(texts.map((text) => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')).join('|'));
+export const anyOf = (texts: readonly string[]): string => JSON.stringify(texts.map(escapeRegExp).join('|'));
 
 /** vedette computes these from its alerts, and compare looks at the alerts themselves. */
 export const isAlertSeries = ({ __name__: name }: Labels): boolean => name === 'ALERTS' || name === 'ALERTS_FOR_STATE';

@@ -1,5 +1,5 @@
 // `vedette count-logs`: the part of an agent that reads logs (agent/log-counts). Its unit is in install/relays.ts.
-import { existsSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import type { Engine } from '../../../actors/agent/watch/containers/engine.ts';
 import { countLogs, type Report } from '../../../actors/agent/watch/log-counts/count-logs.ts';
@@ -20,6 +20,7 @@ import { fail, randomName, stopSignal } from '../../common/process/process.ts';
 import { keepHeapSmall } from './small-heap.ts';
 import { LOG_COUNTS_FILE } from '../../install/paths.ts';
 import { SUMMARIES } from '../../summaries.ts';
+import { replaceNodeFile } from '../../../actors/base/stores/disk/replace-node-file.ts';
 
 async function findRelay(): Promise<Engine | null> {
   if (!existsSync(relaySocket('docker'))) return null;
@@ -34,8 +35,7 @@ function publish(report: Report, path: string | undefined): void {
     return;
   }
   try {
-    writeFileSync(`${path}.new`, JSON.stringify(report), { mode: 0o640 });
-    renameSync(`${path}.new`, path);
+    replaceNodeFile(path, JSON.stringify(report), { permissions: 0o640, isDurable: false });
   } catch (error) {
     fail(error);
   }

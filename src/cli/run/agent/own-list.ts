@@ -1,11 +1,12 @@
 // An installed agent keeps the list of its services in a file, for the commands of its host. Its token may not ask the brokers for that list.
-import { closeSync, constants, existsSync, openSync, readSync, renameSync, writeFileSync } from 'node:fs';
+import { closeSync, constants, existsSync, openSync, readSync } from 'node:fs';
 import type { AgentServices } from '../../../actors/agent/agent.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { type HostService, servicesFromProto } from '../../../core/data/model/host-service.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
 import { repeat } from '../../../streams/time/repeat.ts';
 import { COMMAND_LINK } from '../../install/paths.ts';
+import { replaceNodeFile } from '../../../actors/base/stores/disk/replace-node-file.ts';
 
 /** The services at which `vedette services connect` can act. */
 export const CONNECTABLE = ['postgresql', 'mysql', 'redis', 'nginx'] as const;
@@ -36,8 +37,7 @@ export function keepOwnList(
     const text = JSON.stringify(services === undefined ? [] : services.list());
     if (text === saved) return;
     try {
-      writeFileSync(`${file}.new`, text);
-      renameSync(`${file}.new`, file);
+      replaceNodeFile(file, text, { isDurable: false });
       saved = text;
     } catch {
       // The queue is on the same disk, and reports its problems.

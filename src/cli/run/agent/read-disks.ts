@@ -1,5 +1,5 @@
 // `vedette read-disks`: the part of an installed agent that needs root. Its timer is in install/disks-timer.ts.
-import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { type DiskPorts, readDisks } from '../../../actors/agent/watch/disks/read-disks.ts';
 import { readText } from '../../../actors/agent/watch/host/files.ts';
@@ -12,6 +12,7 @@ import type { Command } from '../../common/flags.ts';
 import { say, warn } from '../../common/process/log.ts';
 import { DISKS_FILE } from '../../install/paths.ts';
 import { SUMMARIES } from '../../summaries.ts';
+import { replaceNodeFile } from '../../../actors/base/stores/disk/replace-node-file.ts';
 
 const run: DiskPorts['run'] = (command, signal) =>
   runProgram(command, { directory: '/', bytesMax: limits.disks.answerBytesMax, signal }).catch((error: unknown) => {
@@ -30,8 +31,7 @@ function load(path: string): KnownDisk[] {
 
 function replace(path: string, text: string): void {
   mkdirSync(dirname(path), { recursive: true });
-  writeFileSync(`${path}.new`, text, { flush: true });
-  renameSync(`${path}.new`, path);
+  replaceNodeFile(path, text);
 }
 
 export const readDisksCommand: Command = {

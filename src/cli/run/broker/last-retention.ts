@@ -1,10 +1,11 @@
 // `retention.json` in a broker's data directory: the retention with which it last kept its history. It holds until a flag changes it.
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { listFiles } from '../../../actors/storage/history/files/listed-files.ts';
 import { createNodeDisk } from '../../../actors/base/stores/disk/node-disk.ts';
 import { isObject } from '../../../core/base/is-object.ts';
 import { DAY_MS, durationOf } from '../../../core/base/text/units.ts';
 import type { Values } from '../../common/flags.ts';
+import { replaceNodeFile } from '../../../actors/base/stores/disk/replace-node-file.ts';
 
 export const TIMES = ['retention', 'retention-rollups'] as const;
 export const RETENTION_FLAGS = [...TIMES, 'retention-bytes'] as const;
@@ -42,8 +43,7 @@ export function lastRetention(data: string): LastRetention | null {
 /** A crash or a full disk leaves the earlier file. */
 export function saveRetention(data: string, { texts, open }: LastRetention): void {
   const path = `${data}/${RETENTION_FILE}`;
-  writeFileSync(`${path}.new`, JSON.stringify({ ...texts, ...(open.length > 0 && { open }) }), { flush: true });
-  renameSync(`${path}.new`, path);
+  replaceNodeFile(path, JSON.stringify({ ...texts, ...(open.length > 0 && { open }) }));
 }
 
 /** The times that the files of a history span. They stand in for a `retention.json` that is damaged, or that an early release has not written. */

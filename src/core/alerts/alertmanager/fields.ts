@@ -2,9 +2,7 @@
 import type { Json } from '../../base/text/loose-json.ts';
 import { pairsIn, textsIn, within } from '../../data/prometheus/yaml-fields.ts';
 import { type LabelMatcher, parseMatchers } from '../send/matchers.ts';
-
-/** In Alertmanager's syntax for matchers. */
-export const quoted = (text: string): string => `"${text.replace(/["\\]/g, '\\$&').replaceAll('\n', String.raw`\n`)}"`;
+import { quoteLabel } from '../../base/text/escapes.ts';
 
 export interface Conditions {
   readonly texts: readonly string[];
@@ -14,7 +12,9 @@ export interface Conditions {
 /** Reads `match`, `match_re` and `matchers`. @param prefix such as `source_`. */
 export function conditionsIn(json: Json, prefix = ''): Conditions {
   const ofMap = (field: string, op: string): string[] =>
-    pairsIn(json, field).map(([name, value]) => `${/^\w+$/.test(name) ? name : quoted(name)}${op}${quoted(value)}`);
+    pairsIn(json, field).map(
+      ([name, value]) => `${/^\w+$/.test(name) ? name : quoteLabel(name)}${op}${quoteLabel(value)}`,
+    );
   const parts = {
     match: ofMap(`${prefix}match`, '='),
     match_re: ofMap(`${prefix}match_re`, '=~'),

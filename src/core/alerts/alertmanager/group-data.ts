@@ -14,6 +14,7 @@ import type { Integration } from './integration.ts';
 import { cleaned, commonOf, compareLabels, fingerprintOf, managerLabels } from './labels.ts';
 import { groupAt, type GroupName, type GroupReason, routesTo } from './routed.ts';
 import type { Receiver } from '../receivers/receiver.ts';
+import { escapeRegExp } from '../../base/text/escapes.ts';
 
 type Status = 'firing' | 'resolved';
 
@@ -104,7 +105,7 @@ export function groupData(
   const isFiring = alerts.some(({ status }) => status === 'firing');
   return {
     // Alertmanager escapes the name for a regular expression.
-    receiver: integration.receiver.replace(/[\\.+*?()|[\]{}^$]/g, '\\$&'),
+    receiver: escapeRegExp(integration.receiver),
     status: isFiring ? 'firing' : 'resolved',
     alerts,
     notification_reason: group.reason ?? (isFiring ? 'first notification' : 'all alerts resolved'),

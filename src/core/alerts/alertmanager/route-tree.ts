@@ -15,10 +15,11 @@ import { type LabelMatcher, needsQuotes, regexSizeOf } from '../send/matchers.ts
 import type { Labels } from '../send/selection.ts';
 import { defaultTemplates } from './default-templates.ts';
 import { ALERTMANAGER } from './dialect.ts';
-import { type Conditions, conditionsIn, quoted } from './fields.ts';
+import { type Conditions, conditionsIn } from './fields.ts';
 import { hideSettings, restoreSettings } from './hidden-settings.ts';
 import { goQuoted } from './labels.ts';
 import { contains, parseTimeInterval, type TimeInterval } from './time-intervals.ts';
+import { quoteLabel } from '../../base/text/escapes.ts';
 
 /** The fields that a route takes from its parent. */
 interface Inherited {
@@ -91,7 +92,7 @@ function keyOf({ matchers }: Conditions): string {
     .map(({ label, op, value, isFromMatchRe }) => ({ label, op, value: isFromMatchRe ? `^(?:${value})$` : value }))
     .sort((a, b) => order(a.label, b.label) || order(a.value, b.value) || OPS.indexOf(a.op) - OPS.indexOf(b.op))
     .map(({ label, op, value }) =>
-      needsQuotes(label) ? `${goQuoted(label)}${op}${goQuoted(value)}` : `${label}${op}${quoted(value)}`,
+      needsQuotes(label) ? `${goQuoted(label)}${op}${goQuoted(value)}` : `${label}${op}${quoteLabel(value)}`,
     );
   return `{${texts.join()}}`;
 }

@@ -5,6 +5,7 @@ import { invalidArgument } from '../../base/errors.ts';
 import type { SeriesDefinition } from './frame.ts';
 import { each, type Work } from '../../base/work.ts';
 import type { Labels } from './labels.ts';
+import { escapeRegExp } from '../../base/text/escapes.ts';
 
 const METRIC_NAME = /^[A-Za-z_:][A-Za-z0-9_.:/-]{0,199}$/;
 const LABEL_NAME = /^[A-Za-z_][A-Za-z0-9_.:/-]{0,199}$/;
@@ -58,7 +59,7 @@ export function compileGlob(pattern: string): (text: string) => boolean {
 
 /** Returns the source of a regular expression that matches the same texts, for PromQL. */
 export const globPattern = (glob: string): string =>
-  glob.replace(/[\\^$.*+?()[\]{}|]/g, (found) => (found === '*' ? '.*' : found === '?' ? '.' : `\\${found}`));
+  glob.replace(/[*?]|[^*?]+/g, (part) => (part === '*' ? '.*' : part === '?' ? '.' : escapeRegExp(part)));
 
 /** Tests the labels that an agent states, for tokens and checks. Unlike labels.ts, it takes no other spelling, because it guards secrets. A missing label matches only '', and not `*`. */
 export function matchStatedLabels<Labelled>(

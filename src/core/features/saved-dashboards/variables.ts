@@ -6,6 +6,7 @@
 // An unknown name stays as it is written: it may be `$hosts`, which the pages fill in afterwards, or the `$1` of label_replace.
 import { inWholeUnit, roundSeconds } from './intervals.ts';
 import type { Variable } from './model.ts';
+import { escapeLabel, escapeRegExp } from '../../base/text/escapes.ts';
 
 /** The value of "All" in `selected` and in addresses. */
 export const ALL = '$__all';
@@ -53,8 +54,8 @@ function replaceReferences(text: string, valueOf: (name: string, format?: string
   );
 }
 
-const inString = (value: string): string => value.replace(/[\\"]/g, '\\$&').replaceAll('\n', '\\n');
-const inPattern = (value: string): string => inString(value.replace(/[\\"'$^*{}[\]+?.()|]/g, '\\$&'));
+/** Grafana also escapes quotes. */
+const inPattern = (value: string): string => escapeLabel(escapeRegExp(value).replace(/["']/g, '\\$&'));
 const anyOf = (values: readonly string[]): string => (values.length === 1 ? values.join('') : `(${values.join('|')})`);
 const quoted = (quote: string) => (values: readonly string[]) =>
   values.map((value) => quote + value.replaceAll(quote, `\\${quote}`) + quote).join(',');
@@ -72,7 +73,7 @@ const FORMATS = new Map<string, (values: readonly string[], argument: string | u
   ['raw', (values) => values.join(',')],
   ['csv', (values) => values.join(',')],
   ['pipe', (values) => values.join('|')],
-  ['regex', (values) => anyOf(values.map((value) => value.replace(/[\\^$*+?.()|[\]{}/]/g, '\\$&')))],
+  ['regex', (values) => anyOf(values.map((value) => escapeRegExp(value).replaceAll('/', '\\/')))],
   ['singlequote', quoted("'")],
   ['doublequote', quoted('"')],
   ['percentencode', (values, _, isList) => percentEncoded(isList ? `{${values.join(',')}}` : glob(values))],
@@ -99,7 +100,7 @@ function inQuery({ values, isPattern }: Chosen): string {
   if (isPattern) return anyOf(values.map(inPattern));
   const [value = ''] = values;
   // A variable may hold whole matchers, as in `up{$filter}`.
-  return /^\w+(?:=|!=|=~|!~)".*"$/.test(value) ? value : inString(value);
+  return /^\w+(?:=|!=|=~|!~)".*"$/.test(value) ? value : escapeLabel(value);
 }
 
 /** A text may repeat a variable whose value repeats another. Beyond this, the rest stays unfilled; brokers refuse such a query anyway. */

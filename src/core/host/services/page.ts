@@ -1,13 +1,11 @@
 // Writes lines of Prometheus's text format, for the readers of services.
 import type { Labels } from '../../data/model/labels.ts';
-
-const SPECIAL = /["\\\n]/g;
-const escaped = (value: string): string => value.replace(SPECIAL, (one) => (one === '\n' ? '\\n' : `\\${one}`));
+import { quoteLabel } from '../../base/text/escapes.ts';
 
 /** Returns '' for no labels. */
 export function labelText(labels: Readonly<Record<string, string | number>>): string {
   const pairs: string[] = [];
-  for (const name in labels) pairs.push(`${name}="${escaped(String(labels[name]))}"`);
+  for (const name in labels) pairs.push(`${name}=${quoteLabel(String(labels[name]))}`);
   return pairs.length === 0 ? '' : `{${pairs.join()}}`;
 }
 

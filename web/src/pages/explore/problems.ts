@@ -1,4 +1,5 @@
 // What the brokers refuse in a query, and where.
+import { escapeRegExp } from '../../../../src/core/base/text/escapes.ts';
 
 /** The editor knows these words of PromQL, but the brokers do not support them. A test compares the list with theirs. */
 export const UNSUPPORTED: ReadonlySet<string> = new Set([
@@ -51,7 +52,7 @@ export function placeOf(promql: string, error: string): Problem | null {
   const word = /^(?:the operator )?(\S+) is not supported/.exec(error)?.[1];
   const at =
     word !== undefined
-      ? promql.search(new RegExp(`(?<![\\w:])${word.replace(/\W/g, '\\$&')}(?![\\w:])`))
+      ? promql.search(new RegExp(`(?<![\\w:])${escapeRegExp(word)}(?![\\w:])`))
       : offsetOf(promql, error);
   if (!(at >= 0)) return null;
   const from = Math.max(0, Math.min(at, promql.trimEnd().length - 1));

@@ -4,12 +4,13 @@ import { ERR, PRIORITIES, WARNING } from '../../../../src/core/host/log-search/p
 import { setQuery } from '../../frame/address.ts';
 import { day, dayAndSecond, timeOfDay } from '../../parts/format.ts';
 import type { Line } from './found-lines.ts';
+import { escapeRegExp } from '../../../../src/core/base/text/escapes.ts';
 
 const NEAR_END_PX = 40;
 
 /** The parts of a line. Every second one is the text that was searched. */
 const partsOf = (line: string, text: string): string[] =>
-  text === '' ? [line] : line.split(new RegExp(`(${text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')})`, 'i'));
+  text === '' ? [line] : line.split(new RegExp(`(${escapeRegExp(text)})`, 'i'));
 
 function Row(props: { line: Line; text: string }) {
   const { atMs, host, unit, container, priority, text, isAfterGap } = props.line;

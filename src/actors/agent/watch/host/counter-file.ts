@@ -6,6 +6,7 @@ import { isObject } from '../../../../core/base/is-object.ts';
 import { tryJson } from '../../../../core/base/text/loose-json.ts';
 import { succeeds } from '../../../base/stores/disk/disk.ts';
 import { readText } from './files.ts';
+import { replaceNodeFile } from '../../../base/stores/disk/replace-node-file.ts';
 
 export interface CounterFile {
   /** Returns '' if nothing was saved since this boot, and otherwise JSON. */
@@ -37,8 +38,7 @@ function write(path: string, bytes: Buffer): boolean {
   return succeeds(() => {
     if (page !== null && statSync(path, { throwIfNoEntry: false })?.size === PAGE_BYTES)
       return writeFileSync(path, page, { flag: 'r+' });
-    writeFileSync(`${path}.new`, page ?? bytes);
-    renameSync(`${path}.new`, path);
+    replaceNodeFile(path, page ?? bytes, { isDurable: false });
   });
 }
 

@@ -10,6 +10,7 @@ import { readSample, readSeries } from '../../../../core/data/protocols/scrape/e
 import { sizeText } from '../../../../core/base/text/units.ts';
 import { each, type Work } from '../../../../core/base/work.ts';
 import { type Pace, runPaced } from '../../../../streams/run-work.ts';
+import { quoteLabel } from '../../../../core/base/text/escapes.ts';
 
 const { textfileBytesMax } = limits.scrape;
 /** Units of work (core/base/work.ts) to check a line. */
@@ -38,7 +39,7 @@ export function textfilePage(
         if (!checked.has(text)) await runPaced(check(text), pace);
         passed.add(text);
         room -= size;
-        times += `node_textfile_mtime_seconds{file="${escaped(path)}"} ${Math.floor(modifiedMs / 1000)}\n`;
+        times += `node_textfile_mtime_seconds{file=${quoteLabel(path)}} ${Math.floor(modifiedMs / 1000)}\n`;
       } catch (error) {
         problems.push(`${JSON.stringify(name)} is left out: ${describeError(error)}`);
       }
@@ -59,8 +60,6 @@ export function strictLines(piece: string): string {
   const lines = piece.split('\n').map((line) => line.trim());
   return `${lines.filter((line) => /^[^#]|^# TYPE [a-zA-Z_:][\w:]* (?:counter|gauge|histogram|summary)$/.test(line)).join('\n')}\n`;
 }
-
-const escaped = (value: string): string => value.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n');
 
 /** @param room the bytes that the earlier files have left. */
 export async function readTextfile(

@@ -2,6 +2,7 @@
 // writes, fill up, fail and hang. Synchronous methods are mostly for opening and recovery. The others use callbacks, because the
 // continuation of a promise would run outside the simulator's schedule.
 import { constants } from 'node:os';
+import { dirname } from 'node:path';
 
 export interface DiskFile {
   /** Writes `chunks` one after another at `position`. They must not change until `done` is called. */
@@ -72,19 +73,28 @@ export interface Disk {
   free(path: string): number;
 }
 
+export interface Replacing {
+  /** False spares the disk the syncs. Readers still see whole contents, but a crash of the host may leave the file empty. */
+  readonly isDurable?: boolean;
+  /** Runs when the new contents are written, just before they take the place of the old ones. */
+  readonly beforeRename?: () => void;
+}
+
 /** Replaces a small file. It is durable when this returns, and a crash leaves either the old contents or the new ones. */
-export function replaceFile(disk: Disk, path: string, text: string): void {
+export function replaceFile(disk: Disk, path: string, contents: string | Uint8Array, options: Replacing = {}): void {
+  const { isDurable = true, beforeRename } = options;
   const newPath = `${path}.new`;
   if (disk.exists(newPath)) disk.remove(newPath);
   const file = disk.open(newPath, 'create');
   try {
-    file.writeSync(new TextEncoder().encode(text), 0);
-    file.syncSync();
+    file.writeSync(typeof contents === 'string' ? new TextEncoder().encode(contents) : contents, 0);
+    if (isDurable) file.syncSync();
   } finally {
     file.close();
   }
+  beforeRename?.();
   disk.rename(newPath, path);
-  disk.syncDirectory(path.slice(0, path.lastIndexOf('/')));
+  if (isDurable) disk.syncDirectory(dirname(path));
 }
 
 /** Returns false if the change throws. */

@@ -31,8 +31,11 @@ function inPool<Result extends unknown[]>(
   freeThreads--;
 }
 
-/** @param native the combined write and sync of the native addon; null to use only node:fs. */
-export function createNodeDisk(native: NativeWriteDurably | null = nativeWriteDurably): Disk {
+/**
+ * @param native the combined write and sync of the native addon; null to use only node:fs.
+ * @param permissions of the files that `open` creates, before the umask.
+ */
+export function createNodeDisk(native: NativeWriteDurably | null = nativeWriteDurably, permissions = 0o644): Disk {
   const nodeFile = (descriptor: number, path: string): DiskFile => fileOf(descriptor, path, native);
   return {
     makeDirectory(path) {
@@ -43,7 +46,7 @@ export function createNodeDisk(native: NativeWriteDurably | null = nativeWriteDu
     open(path, mode) {
       const flags = mode === 'read' ? 'r' : mode === 'readWrite' ? 'r+' : 'wx+';
       return nodeFile(
-        withAdvice(path, () => fs.openSync(path, flags, 0o644)),
+        withAdvice(path, () => fs.openSync(path, flags, permissions)),
         path,
       );
     },

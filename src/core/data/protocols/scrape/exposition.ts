@@ -10,6 +10,7 @@ import type { Millis } from '../../../base/ids.ts';
 import { limits } from '../../../base/limits.ts';
 import type { PromqlType } from '../../prometheus/series.ts';
 import type { prometheus } from '../../proto/proto.ts';
+import { quoteLabel } from '../../../base/text/escapes.ts';
 
 const { lineLabelsMax } = limits.scrape;
 
@@ -104,20 +105,16 @@ function unquote(text: string): string {
 
 const PLAIN_NAME = new RegExp(`^${NAME}$`);
 const PLAIN_LABEL = /^[A-Za-z_]\w*$/;
-const SPECIAL = /["\\\n]/;
 
-const quote = (text: string): string =>
-  `"${SPECIAL.test(text) ? text.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n') : text}"`;
-
-export const writeName = (name: string): string => (PLAIN_NAME.test(name) ? name : quote(name));
+export const writeName = (name: string): string => (PLAIN_NAME.test(name) ? name : quoteLabel(name));
 
 /** The opposite of `readSeries`. */
 export function writeSeries(name: string, labels: readonly prometheus.ILabel[]): string {
   const isPlain = PLAIN_NAME.test(name);
-  let inner = isPlain ? '' : quote(name);
+  let inner = isPlain ? '' : quoteLabel(name);
   for (const { name: given, value } of labels) {
     const label = given ?? '';
-    inner += `${inner && ','}${PLAIN_LABEL.test(label) ? label : quote(label)}=${quote(value ?? '')}`;
+    inner += `${inner && ','}${PLAIN_LABEL.test(label) ? label : quoteLabel(label)}=${quoteLabel(value ?? '')}`;
   }
   return `${isPlain ? name : ''}${inner && `{${inner}}`}`;
 }

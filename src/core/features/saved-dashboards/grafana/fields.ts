@@ -6,7 +6,6 @@ import type { CountCopies } from './copies.ts';
 import {
   checkKnown,
   clamp,
-  escaped,
   isSet,
   type Json,
   lacks,
@@ -20,6 +19,7 @@ import {
   textsIn,
   words,
 } from './json.ts';
+import { escapeRegExp } from '../../../base/text/escapes.ts';
 
 /** The settings that are translated or checked, and after the first two lines those that change no figure, name or unit. */
 const KNOWN =
@@ -146,7 +146,7 @@ function matcherOf({ id, options }: Json, { type }: Drawing): object | null {
   if (id === 'byType' && (options === 'number' || options === 'string'))
     return { type: options === 'number' ? options : 'text' };
   if (id !== 'byNames') return lacks(`an override of the kind "${textIn(id)}"`);
-  const any = `(?:${textsIn(names).map(escaped).join('|')})$`;
+  const any = `(?:${textsIn(names).map(escapeRegExp).join('|')})$`;
   return { regex: mode === 'exclude' ? `^(?!${any})` : `^${any}` };
 }
 

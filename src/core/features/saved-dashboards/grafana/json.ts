@@ -48,8 +48,6 @@ export function checkKnown(settings: Json, known: ReadonlySet<string>, what: str
     if (isSet(value) && !known.has(name)) lacks(`${what} "${name}"`);
 }
 
-export const escaped = (text: string): string => text.replace(/[\\^$*+?.()|[\]{}]/g, '\\$&');
-
 /** An escape, a class, the name of a group, a variable, or a letter. */
 const CASED = /\\(?:x\w\w|u\w{4}|.)|\[(?:\\.|[^\]\\])*\]?|\(\?<\w+>|\$\{?\w+|[a-z]/gi;
 

@@ -1,6 +1,7 @@
 // Turns the panels of earlier versions of Grafana into those of today, as Grafana does when it opens them. A bar chart becomes a type that we draw.
 import { readPattern } from '../patterns.ts';
-import { escaped, isSet, type Json, lacks, numberIn, objectAt, objectsIn, textIn, textsIn } from './json.ts';
+import { isSet, type Json, lacks, numberIn, objectAt, objectsIn, textIn, textsIn } from './json.ts';
+import { escapeRegExp } from '../../../base/text/escapes.ts';
 
 const property = (id: string, value: unknown) =>
   value === undefined || value === null || value === '' ? [] : [{ id, value }];
@@ -107,7 +108,7 @@ function singlestat(panel: Json): Json {
     options: {
       reduceOptions: {
         calcs: [valueName === 'name' ? 'current' : textIn(valueName) || 'avg'],
-        fields: isTable && textIn(tableColumn) !== '' ? escaped(textIn(tableColumn)) : '',
+        fields: isTable && textIn(tableColumn) !== '' ? escapeRegExp(textIn(tableColumn)) : '',
       },
       prefix,
       // This makes a plural of Grafana's "day". Our units of time are abbreviations.

@@ -3,7 +3,6 @@ import type { Panel } from '../model.ts';
 import { unitFromGrafana } from '../units.ts';
 import {
   checkKnown,
-  escaped,
   isSet,
   type Json,
   lacks,
@@ -17,6 +16,7 @@ import {
   words,
 } from './json.ts';
 import { reducerOf } from './reducers.ts';
+import { escapeRegExp } from '../../../base/text/escapes.ts';
 
 export const KINDS = new Map<string, Panel['kind']>([
   ['timeseries', 'chart'],
@@ -51,7 +51,8 @@ function figuresOf(type: string, options: Json, note: Note): object {
     ...(values === true ? { eachRow: true } : { reduce: reducerOf(first) }),
     ...{ prefix: textIn(options['prefix']) || undefined, suffix: textIn(options['suffix']) || undefined },
     columns: isSet(fields) ? regexOf(fields) : undefined,
-    namedBy: 'xField' in options ? textIn(options['xField']) && `^${escaped(textIn(options['xField']))}$` : undefined,
+    namedBy:
+      'xField' in options ? textIn(options['xField']) && `^${escapeRegExp(textIn(options['xField']))}$` : undefined,
     shows: mode === 'value_and_name' ? 'both' : mode === 'name' || mode === 'value' ? mode : undefined,
     sparkline: type === 'stat' && values !== true && options['graphMode'] !== 'none',
   };
