@@ -3,6 +3,7 @@
 // These modules exist only after the set-up. Their sources would take several times as long to load.
 const built = (path) => import(new URL(`../dist/src/cli/${path}`, import.meta.url).href);
 const { loadDeclarations } = await built('commands.js');
+const { contributorsPart, isForContributors, usersPart } = await built('common/audience.js');
 const { flagsOf, usageOf } = await built('common/flags.js');
 const { programVersion } = await built('common/process/process.js');
 
@@ -31,18 +32,26 @@ function option([name, flag]) {
   return entry(`--${name} ${flag.value ?? ''}`.trim(), flag.help + note);
 }
 
-const commandPage = (command) =>
-  page(nameOf(command), command.summary, {
+function commandPage(declared) {
+  const command = usersPart(declared);
+  const rest = contributorsPart(declared);
+  return page(nameOf(command), command.summary, {
     SYNOPSIS: escaped(usageOf(command)),
     DESCRIPTION: escaped(command.details ?? ''),
     OPTIONS: Object.entries(flagsOf(command)).map(option).join('\n'),
+    'FOR CONTRIBUTORS':
+      rest === null ? '' : [escaped(usageOf(rest)), ...Object.entries(rest.flags).map(option)].join('\n'),
     'SEE ALSO': '.BR vedette (1)',
   });
+}
+
+const listOf = (some) => some.map((command) => entry(`${nameOf(command)}(1)`, command.summary)).join('\n');
 
 const commands = await loadDeclarations();
 const overview = page('vedette', 'monitoring for fleets of hosts', {
   SYNOPSIS: 'vedette COMMAND [flags]',
-  COMMANDS: commands.map((command) => entry(`${nameOf(command)}(1)`, command.summary)).join('\n'),
+  COMMANDS: listOf(commands.filter((command) => !isForContributors(command))),
+  'FOR CONTRIBUTORS': listOf(commands.filter(isForContributors)),
   ENVIRONMENT: escaped('Every flag can also be set as a variable: --host-id is VEDETTE_HOST_ID.'),
   FILES: entry('/usr/lib/vedette/docs', 'The manual.'),
 });

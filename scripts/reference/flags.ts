@@ -1,5 +1,6 @@
 // docs/reference/flags.md
 import { loadDeclarations } from '../../src/cli/commands.ts';
+import { contributorsPart, isForContributors, usersPart } from '../../src/cli/common/audience.ts';
 import { type Command, environmentName, type Flag, usageOf } from '../../src/cli/common/flags.ts';
 import { code, page, prose, table } from './markdown.ts';
 
@@ -32,13 +33,25 @@ function section(command: Command, all: readonly Command[]): string[] {
   ];
 }
 
+/** A part of a command has its subcommand in its title. */
+function toolSection(tool: Command): string[] {
+  const [title = '', summary = '', ...rest] = section(tool, []);
+  if (isForContributors(tool)) return [`#${title}`, summary, ...rest];
+  return [`#${title} ${tool.words ?? ''}`, ...rest, `These flags add to those of ${linkTo(tool)}.`];
+}
+
 export async function flagsPage(): Promise<string> {
-  const commands = await loadDeclarations();
+  const all = await loadDeclarations();
+  const commands = all.filter((command) => !isForContributors(command)).map(usersPart);
+  const tools = all.flatMap((command) => (isForContributors(command) ? command : (contributorsPart(command) ?? [])));
   return page('Commands and flags', 'the declarations in src/cli', [
     'Every command also takes `--help` and `--config FILE`. You can set each flag in that file, or in a variable: `--host-id` is\n' +
-      '`VEDETTE_HOST_ID`. [Configuration](../operations.md#configuration) has the details.',
+      '`VEDETTE_HOST_ID`. [Configuration](../operations.md#configuration) has the details. `--help-all` also shows the rare flags.',
     commands.map(linkTo).join(' · '),
     ...commands.flatMap((command) => section(command, commands)),
+    '## For contributors',
+    'These serve the work on vedette itself. `vedette help contributors` lists them.',
+    ...tools.flatMap(toolSection),
   ]);
 }
 

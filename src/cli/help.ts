@@ -1,9 +1,10 @@
 // The text of `vedette COMMAND --help`. It begins with what most users need: examples, and the common flags.
+import { usersPart } from './common/audience.ts';
 import { type Command, environmentName, type Flag, flagsOf, usageOf } from './common/flags.ts';
 
 /** The commands with many flags list these first. */
 export const COMMON_FLAGS: Readonly<Record<string, string>> = {
-  up: 'hosts brokers dashboard data storage services scrape-config',
+  up: 'hosts brokers dashboard data journal watch services scrape-config redis allow-faults',
   broker: 'id grpc http data peers join certs retention memory',
   agent: 'brokers certs token-file host-id label watch journal scrape-config run-checks',
   dashboard: 'brokers certs listen domain public-host base-path',
@@ -13,6 +14,9 @@ export const COMMON_FLAGS: Readonly<Record<string, string>> = {
   scenario: 'mode seeds record junit',
   bench: 'peers seconds json',
 };
+
+/** A new user begins with these, so their `--help` has only the common flags. */
+const SHORT_HELP: readonly string[] = ['up'];
 
 const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   up: ['vedette up --hosts 100', 'vedette up --redis --allow-faults'],
@@ -47,7 +51,7 @@ function flagLine(name: string, { value, help, default: preset, defaultHelp, req
   return `${left.padEnd(28)} ${right}${variable === undefined ? '' : `; the variable is ${variable}`}`;
 }
 
-function flagSections(command: Command): string[] {
+function flagSections(command: Command, isShort: boolean): string[] {
   const flags = flagsOf(command);
   const lines = (names: readonly string[]): string[] =>
     names.flatMap((name) => (flags[name] === undefined ? [] : flagLine(name, flags[name])));
@@ -57,16 +61,23 @@ function flagSections(command: Command): string[] {
   const others = Object.keys(flags)
     .filter((name) => !common.includes(name))
     .toSorted((a, b) => Number(isLast(a)) - Number(isLast(b)));
+  if (isShort)
+    return [
+      section('Common flags', lines(common)),
+      `Run vedette ${command.name} --help-all for ${others.length} more flags.`,
+    ];
   return [section('Common flags', lines(common)), section(common.length > 0 ? 'Other flags' : 'Flags', lines(others))];
 }
 
-export function helpOf(command: Command): string {
+/** @param showsAll also the rare flags, and what is for contributors. */
+export function helpOf(declared: Command, showsAll = false): string {
+  const command = showsAll ? declared : usersPart(declared);
   const parts = [
     command.summary,
     `Usage: ${usageLines(command).join('\n       ')}`,
     command.details ?? '',
     section('Examples', EXAMPLES[command.name] ?? []),
-    ...flagSections(command),
+    ...flagSections(command, !showsAll && SHORT_HELP.includes(command.name)),
     `Every flag can also be set as an environment variable, such as ${environmentName('name')}, or in the --config file.\n`,
   ];
   return parts.filter((part) => part !== '').join('\n\n');

@@ -6,7 +6,7 @@ import { setLogFormat } from './common/process/log.ts';
 import { fail, finish, prepareProcess, programVersion } from './common/process/process.ts';
 import { findCommand } from './find-command.ts';
 import { helpOf, section } from './help.ts';
-import { COMMAND_GROUPS, SUMMARIES } from './summaries.ts';
+import { COMMAND_GROUPS, CONTRIBUTOR_COMMANDS, SUMMARIES } from './summaries.ts';
 
 function overview(): string {
   const parts = [
@@ -23,7 +23,21 @@ function overview(): string {
     'vedette checks add https://example.com   # watch a site',
     'vedette alerts list                      # see what is wrong',
   ]);
-  return [...parts, examples, 'Run vedette COMMAND --help for the flags of a command.\n'].join('\n\n');
+  const further = [
+    'Run vedette COMMAND --help for the flags of a command.',
+    'Run vedette help contributors for the tools with which vedette itself is tested.\n',
+  ];
+  return [...parts, examples, further.join('\n')].join('\n\n');
+}
+
+function contributorsHelp(): string {
+  const tools = [
+    ...CONTRIBUTOR_COMMANDS.map((name) => `${name.padEnd(25)} ${SUMMARIES[name]}`),
+    'scenario fuzz             run simulated clusters with random failures, and shrink the runs that fail',
+    'scenario run --bug NAME   add a known bug, which the run should find; also for scenario fuzz',
+  ];
+  const further = 'Run vedette COMMAND --help-all for all flags of a command.\n';
+  return [section('Tools for work on vedette itself', tools), further].join('\n\n');
 }
 
 /** If a broker is installed on this host, commands ask that one, unless the user names another. */
@@ -35,15 +49,18 @@ async function withDefaults(command: Command, args: readonly string[]): Promise<
 
 const isHelp = (word: string): boolean => ['help', '--help', '-help', '-h', '-?'].includes(word);
 
-async function run(all: readonly string[]): Promise<number> {
+async function run(written: readonly string[], showsAll = written.includes('--help-all')): Promise<number> {
+  const all = written.map((word) => (word === '--help-all' ? '--help' : word));
   const [first, ...rest] = all;
   if (first === undefined) {
     process.stderr.write(overview());
     return 2;
   }
   if (isHelp(first)) {
-    if (rest.some((word) => !isHelp(word) && !word.startsWith('-'))) return run([...rest, '--help']);
-    process.stdout.write(overview());
+    const topic = rest.find((word) => !isHelp(word) && !word.startsWith('-'));
+    if (topic === 'contributors') process.stdout.write(contributorsHelp());
+    else if (topic !== undefined) return run([...rest, '--help'], showsAll);
+    else process.stdout.write(showsAll ? `${overview()}\n${contributorsHelp()}` : overview());
     return 0;
   }
   if (['version', '--version', '-version', '-v', '-V'].includes(first)) {
@@ -54,7 +71,8 @@ async function run(all: readonly string[]): Promise<number> {
   const command = await withDefaults(declared, args);
   const values = parseFlags(command, args, process.env);
   if (values.switch('help')) {
-    process.stdout.write(helpOf(command));
+    const asksAsContributor = command.forContributors?.words.includes(values.words[0] ?? '') === true;
+    process.stdout.write(helpOf(command, showsAll || asksAsContributor));
     return 0;
   }
   if ('log-format' in command.flags) setLogFormat(values.text('log-format'));

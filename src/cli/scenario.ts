@@ -7,7 +7,9 @@ import { runProgram, SIMULATOR_V8 } from './common/process/programs.ts';
 import { SUMMARIES } from './summaries.ts';
 
 const FUZZ: Flags = {
-  world: { help: 'fuzz: random lives of the whole product, instead of Raft groups' },
+  world: {
+    help: 'fuzz: random lives of the whole product, instead of Raft groups. --seeds says which (default 1..1000)',
+  },
   out: { value: 'DIR', help: 'fuzz: directory for the smallest failing run of each seed (default scenario-failures)' },
   'shrink-runs': { value: 'N', help: 'fuzz: maximum number of runs to make a failure smaller (default 400)' },
 };
@@ -23,7 +25,7 @@ const RUN: Flags = {
   },
 };
 const BOTH: Flags = {
-  seeds: { value: 'A..B', help: 'run: run each scenario with these seeds; fuzz: seeds to run (default 1..1000)' },
+  seeds: { value: 'A..B', help: 'run each scenario with these seeds' },
   jobs: { value: 'N', help: 'number of simulated runs in parallel (default: one per core)' },
   bug: { value: 'NAME', help: 'add a known bug, which the run should find' },
   report: { value: 'FILE', help: 'write the result as JSON' },
@@ -41,6 +43,7 @@ export const scenarioCommand: Command = {
     mode: { value: 'sim|live', help: 'run: simulate the cluster, or use real processes', default: 'sim' },
     ...BOTH,
   },
+  forContributors: { words: ['fuzz'], flags: [...Object.keys(FUZZ), 'bug'] },
   run: runScenario,
 };
 

@@ -38,7 +38,7 @@ export const SUMMARIES = {
   machines: 'list the running statecharts of brokers and agents, or draw one',
   statechart: "list the kinds of statechart, or print one for xstate, Stately's editor or Mermaid",
   inspect: 'open a recording: states, messages and faults, step by step',
-  scenario: 'test a cluster with failures: from files (run), or random ones (fuzz)',
+  scenario: 'test a cluster with the failures that a file describes',
   storage: 'compare the rows in Redis with those of the brokers (verify), and correct them (repair)',
   bench: 'run benchmarks of the log, Raft, ingest, queries and others',
   completion: 'print the script with which a shell completes commands and flags',
@@ -46,7 +46,7 @@ export const SUMMARIES = {
 
 export type CommandName = keyof typeof SUMMARIES;
 
-/** The list of `vedette --help`. It leaves out the commands that only installed services run. */
+/** The list of `vedette --help`. It leaves out the commands that only installed services run, and those for contributors. */
 export const COMMAND_GROUPS: Readonly<Record<string, readonly CommandName[]>> = {
   'Get started': ['up', 'install', 'doctor'],
   'Get told of problems': ['alerts', 'checks', 'services'],
@@ -56,5 +56,8 @@ export const COMMAND_GROUPS: Readonly<Record<string, readonly CommandName[]>> = 
   'Control access': ['tokens', 'sign-on', 'certs', 'audit'],
   'Work with other programs': ['prometheus', 'export', 'sql', 'api', 'completion'],
   'Run one process': ['broker', 'agent', 'dashboard'],
-  'Test and inspect': ['scenario', 'inspect', 'machines', 'statechart', 'fleet', 'bench'],
+  'Test and inspect': ['scenario', 'inspect', 'machines', 'statechart', 'fleet'],
 };
+
+/** `vedette help contributors` lists these instead. */
+export const CONTRIBUTOR_COMMANDS: readonly CommandName[] = ['bench'];

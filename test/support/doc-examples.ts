@@ -32,7 +32,7 @@ async function mistakesInCall(call: string): Promise<string[]> {
   );
   if (/^[a-z]/.test(first) && !fits) return [`vedette ${name} ${first}`];
   const command = (await loadCommand(name, first)) ?? parent;
-  const known = ['help', 'config', ...Object.keys(command.flags)];
+  const known = ['help', 'help-all', 'config', ...Object.keys(command.flags)];
   return args
     .flatMap((arg) => /^--([a-z][\w-]*)/.exec(arg)?.[1] ?? [])
     .filter((flag) => !known.includes(flag))
@@ -43,7 +43,7 @@ async function mistakesInCall(call: string): Promise<string[]> {
 const OTHER_FLAGS =
   'inputs resume node no-opt max-semi-space-size pid force-new-cluster cacert force force-replace network enable-feature';
 const ownFlags = (await loadDeclarations()).flatMap(({ flags }) => Object.keys(flags));
-const allFlags = new Set(['help', 'config', ...ownFlags, ...OTHER_FLAGS.split(' ')]);
+const allFlags = new Set(['help', 'help-all', 'config', ...ownFlags, ...OTHER_FLAGS.split(' ')]);
 
 /** A span that begins with a flag does not name its command. Flags with a dot are those of Prometheus and its exporters. */
 const unknownFlagsIn = (page: string): string[] =>

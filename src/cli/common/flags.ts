@@ -46,6 +46,8 @@ export interface Command {
   /** Further subcommands, which `words` does not list. */
   readonly choices?: readonly string[];
   readonly flags: Flags;
+  /** Those of its subcommands and flags that serve work on vedette itself (audience.ts). */
+  readonly forContributors?: { readonly words: readonly string[]; readonly flags: readonly string[] };
   /** The configuration file, if none is given. */
   readonly config?: string;
   /** Resolves to the exit code when the command ends. */

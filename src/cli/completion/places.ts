@@ -1,4 +1,5 @@
 // Lists the words and flags that may follow at each place of a command line. The scripts of all shells are made from this list.
+import { isForContributors, usersPart } from '../common/audience.ts';
 import { type Command, type Flag, flagsOf } from '../common/flags.ts';
 import { usagesOf } from '../common/usages.ts';
 
@@ -53,16 +54,21 @@ function placesOf(command: Command, declared: readonly Command[]): Place[] {
   });
 }
 
-export function allPlaces(declared: readonly Command[]): Place[] {
+/** The tools for contributors are not offered. A whole command among them is completed once its name is typed. */
+export function allPlaces(all: readonly Command[]): Place[] {
+  const declared = all.map(usersPart);
   const commands = declared.filter(({ name }) => !name.includes(' '));
-  const words = commands.map(({ name, summary }) => ({ name, help: summary }));
+  const words = commands
+    .filter((command) => !isForContributors(command))
+    .map(({ name, summary }) => ({ name, help: summary }));
+  const contributors = { name: 'contributors', help: 'the tools with which vedette itself is tested' };
   const own = [
     { name: 'help', help: 'show the commands, or the flags of one' },
     { name: 'version', help: 'show the version' },
   ];
   return [
     { path: 'vedette', words: [...words, ...own], paths: '', flags: own.map((flag) => ({ ...flag, value: null })) },
-    { path: 'vedette help', words, paths: '', flags: [] },
+    { path: 'vedette help', words: [...words, contributors], paths: '', flags: [] },
     { path: 'vedette version', words: [], paths: '', flags: [] },
     ...commands.flatMap((command) => placesOf(command, declared)),
   ];

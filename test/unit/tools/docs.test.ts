@@ -10,7 +10,7 @@ import { referencePages } from '../../../scripts/reference/pages.ts';
 import { COMMAND_NAMES, loadDeclarations } from '../../../src/cli/commands.ts';
 import { flagsOf } from '../../../src/cli/common/flags.ts';
 import { COMMON_FLAGS, helpOf } from '../../../src/cli/help.ts';
-import { COMMAND_GROUPS } from '../../../src/cli/summaries.ts';
+import { COMMAND_GROUPS, CONTRIBUTOR_COMMANDS } from '../../../src/cli/summaries.ts';
 import { mistakesInExamples } from '../../support/doc-examples.ts';
 
 const FOLDERS = [
@@ -105,14 +105,14 @@ for (const page of ['README.md', 'docs/design.md']) {
   });
 }
 
-test('--help lists each command once, except for the internal ones', () => {
-  const listed = Object.values(COMMAND_GROUPS).flat();
+test('the helps list each command once, except for the internal ones', () => {
+  const listed = [...Object.values(COMMAND_GROUPS).flat(), ...CONTRIBUTOR_COMMANDS];
   assert.deepEqual([...listed, 'count-logs', 'engine-relay', 'read-disks'].toSorted(), COMMAND_NAMES.toSorted());
 });
 
 test('the help of a command has valid examples, and each flag once, the common ones first', async () => {
   for (const command of await loadDeclarations()) {
-    const help = helpOf(command);
+    const help = helpOf(command, true);
     const flags = [...(help.match(/(?<=^ {2}--)[\w-]+/gm) ?? [])];
     const common = COMMON_FLAGS[command.name]?.split(' ') ?? [];
     assert.deepEqual(flags.slice(0, common.length), common);
