@@ -24,12 +24,21 @@ const DOMAIN = 'mon.example.com';
 const [LAST = ''] = RELEASES.keys();
 const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string };
 const DEB = `vedette_${version}_${process.arch === 'x64' ? 'amd64' : process.arch}.deb`;
+/** A Node.js that needs shared libraries cannot be packed. */
+const PACKED_NODE = process.env['VEDETTE_PACKED_NODE'] ?? process.execPath;
 const here = (command: string, ...args: string[]) => promisify(execFile)(command, args, { maxBuffer: 2 ** 26 });
 const work = tempDirectory('package');
 
 await Promise.all([
   builtRelease(LAST).then((release) => unpackProgram(`${work}/old`, release)),
-  here(process.execPath, 'scripts/package.mjs', `linux-${process.arch}`, '--level', '1', '--out', `${work}/new`),
+  here(
+    PACKED_NODE,
+    'scripts/package.mjs',
+    `linux-${process.arch}`,
+    '--allow-old-node',
+    '--level=1',
+    `--out=${work}/new`,
+  ),
 ]);
 chmodSync(work, 0o755);
 
