@@ -7,8 +7,11 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { startCluster } from '../support/cluster-process.ts';
-import { tempDirectory } from '../support/temp.ts';
-import { freshRepository, installAndRun, run, untilLiveData } from './install.ts';
+import { freshRepository, run, untilLiveData } from './install.ts';
+
+interface Tarball {
+  readonly files: readonly { readonly path: string }[];
+}
 
 const clone = freshRepository();
 const isInstalled = (name: string) => existsSync(join(clone, 'node_modules', name));
@@ -38,10 +41,12 @@ test('a binary that npm has left out for another Node.js is installed', () => {
   assert.equal(binaries(), before);
 });
 
-test('installed from the tarball of npm pack, vedette up shows live data', async () => {
-  const destination = tempDirectory('tarball');
-  run(clone, 'npm', 'pack', '--pack-destination', destination);
-  await installAndRun(join(destination, readdirSync(destination)[0] ?? ''));
+// git.test.ts installs and runs such a tarball, which npm makes from its clone.
+test('npm pack adds the types of the client, and takes the addon and the pages', () => {
+  const [{ files }] = Object.values(JSON.parse(run(clone, 'npm', 'pack', '--dry-run', '--json'))) as [Tarball];
+  const paths = files.map(({ path }) => path);
+  for (const path of ['dist/src/client/node.d.ts', 'dist/native/vedette.node', 'dist/web/index.html'])
+    assert.ok(paths.includes(path), path);
 });
 
 test.run();

@@ -2,8 +2,7 @@
 // level: slow
 // needs: redis-server
 // watchdog: 900s
-// runs: alone
-// The failures of a Redis Cluster. failures.ts says what must hold. Beside a busy file on a slow host, acknowledgements come too late.
+// The failures of a Redis Cluster. failures.ts says what must hold.
 import { startCluster } from '../support/redis-cluster.ts';
 import {
   anotherType,

@@ -23,20 +23,21 @@ const onlyFailure = new RegExp(process.env['ONLY'] ?? '');
 const pastHosts = process.env['PAST_HOSTS'];
 const BENCHMARK: StoredClusterOptions = {
   hosts: 100,
+  brokers: 3,
   history: 840,
   hostsWithHistory: Number(pastHosts),
   flags: ['--shards', '8'],
   isTimed: true,
 };
 /** Each broker and each primary of a Cluster still gets some hosts. Only the leader of a shard writes to Redis, so a shard needs no followers. */
-const SMALL: StoredClusterOptions = {
+const SMALL: Omit<StoredClusterOptions, 'brokers'> = {
   hosts: 24,
   history: 840,
   hostsWithHistory: 4,
   flags: ['--shards', '4', '--replicas', '1', '--programs', 'off'],
   isTimed: false,
 };
-export const FAILING_MS = 5_000;
+export const FAILING_MS = 3_000;
 export const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 export const onAll = (servers: readonly RedisServer[], ...command: (string | number)[]) =>
   Promise.all(servers.map((server) => server.cli(...command).catch(() => 'not this one')));
@@ -87,7 +88,8 @@ export const anotherType = (servers: readonly RedisServer[], tag: (host: string)
   },
 });
 
-export function testFailures(name: string, start: () => Promise<World>): void {
+/** @param brokerCount each broker has its own connections, and does the same. So only one kind of deployment needs several. */
+export function testFailures(name: string, start: () => Promise<World>, brokerCount = 1): void {
   const test = suite<{ world: World; brokers?: StoredCluster }>(name);
   const printRecovery = (failure: string, seconds: number): void =>
     console.log(`# ${name}, ${failure}: all rows are there again after ${seconds.toFixed(1)} s`);
@@ -104,7 +106,8 @@ export function testFailures(name: string, start: () => Promise<World>): void {
   test('brokers start while Redis is down', async (context) => {
     const { servers } = context.world.deployment;
     await Promise.all(servers.map((server) => server.kill()));
-    context.brokers = await startStoredCluster(context.world.deployment, pastHosts === undefined ? SMALL : BENCHMARK);
+    const options = pastHosts === undefined ? { ...SMALL, brokers: brokerCount } : BENCHMARK;
+    context.brokers = await startStoredCluster(context.world.deployment, options);
     const { storage, untilInSync } = context.brokers;
     assert.ok((await storage()).every(({ state }) => state === 'degraded'));
     await Promise.all(servers.map((server) => server.restart()));

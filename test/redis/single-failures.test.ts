@@ -55,4 +55,4 @@ async function single(): Promise<World> {
   };
 }
 
-testFailures('one Redis', single);
+testFailures('one Redis', single, 2);

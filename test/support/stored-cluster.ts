@@ -29,6 +29,7 @@ export interface StoredClusterOptions {
   /** The number of seconds of history that the first hosts have. The others have one minute. */
   readonly history: number;
   readonly hostsWithHistory: number;
+  readonly brokers: number;
   /** For `vedette up`. */
   readonly flags: readonly string[];
   /** Whether `untilInSync` repeats a comparison without rests. Its time is exact then, but the comparisons take a whole core. */
@@ -134,12 +135,12 @@ export async function startStoredCluster(
   { url }: RedisDeployment,
   options: StoredClusterOptions,
 ): Promise<StoredCluster> {
-  const { hosts: count, history, flags, isTimed } = options;
-  const cluster = await startCluster([...flags, '--storage', url]);
+  const { hosts: count, history, brokers, flags, isTimed } = options;
+  const cluster = await startCluster([...flags, '--brokers', String(brokers), '--storage', url]);
   const clients = createMonitorClients();
   const fleet = createFleet(count, METRICS);
   const hosts = Array.from({ length: count }, (_, host) => `host-${host}` as HostId);
-  const lanes = openLanes(cluster.brokers, clients, fleet);
+  const lanes = openLanes(cluster.brokers.slice(0, brokers), clients, fleet);
 
   const [first] = lanes;
   if (first === undefined) throw new Error('the cluster has no brokers');
@@ -167,9 +168,9 @@ export async function startStoredCluster(
     hosts,
     async storage() {
       const answers = await Promise.all(
-        cluster.http.map((address) =>
-          fetchJson<{ storage: { state: string; reason: string } }>(`http://${address}/readyz`),
-        ),
+        cluster.http
+          .slice(0, brokers)
+          .map((address) => fetchJson<{ storage: { state: string; reason: string } }>(`http://${address}/readyz`)),
       );
       return answers.map(({ storage }) => storage);
     },

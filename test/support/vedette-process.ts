@@ -1,6 +1,8 @@
 // Runs the compiled program. Its processes are killed when the test ends.
 import { type ChildProcess, spawn } from 'node:child_process';
 
+/** As bin/vedette runs it. bin/vedette.mjs would also start the loader for modules, a tenth of a command's time. */
+const PROGRAM = 'dist/bundle/main.cjs';
 const WAITING = /^waiting for the brokers to answer .*\n/gm;
 
 export interface VedetteProcess {
@@ -21,7 +23,7 @@ export const basicAgentEnv = (): NodeJS.ProcessEnv => ({ VEDETTE_WATCH: 'basic',
 
 export function startVedette(...args: string[]): VedetteProcess {
   const env = ['agent', 'up'].includes(args[0] ?? '') ? basicAgentEnv() : process.env;
-  const child = spawn(process.execPath, ['bin/vedette.mjs', ...args], { env, stdio: ['ignore', 'pipe', 'pipe'] });
+  const child = spawn(process.execPath, [PROGRAM, ...args], { env, stdio: ['ignore', 'pipe', 'pipe'] });
   running.add(child);
   child.once('exit', () => running.delete(child));
   let output = '';
