@@ -2,6 +2,8 @@ export interface TestFile {
   readonly path: string;
   readonly level: 'quick' | 'full' | 'slow';
   readonly needs: readonly string[];
+  /** Paths below the root. If there are any, the file runs only after a change of them. */
+  readonly sources: readonly string[];
   readonly isForThisSystem: boolean;
   readonly watchdogSeconds: number;
   readonly isCompiled: boolean;

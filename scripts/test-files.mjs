@@ -29,6 +29,7 @@ function readTestFile(root, path) {
     return found[1];
   };
   const needs = (mark('needs', /\S/, 'the names of programs') || '').split(/\s+/).filter(Boolean);
+  const sources = (text.match(/^\/\/ sources: .*$/gm) || []).flatMap((line) => line.split(/\s+/).slice(2));
   const level = mark('level', /^(?:full|slow)$/, 'full or slow') || 'quick';
   if (needs.length > 0 && level !== 'slow')
     throw new Error(file + ' needs ' + needs.join(', ') + ', but `npm test` installs nothing; write "// level: slow"');
@@ -40,6 +41,7 @@ function readTestFile(root, path) {
     path,
     level,
     needs,
+    sources,
     isForThisSystem: systems === undefined || systems.split(' ').includes(process.platform),
     watchdogSeconds: watchdog === undefined ? WATCHDOG_SECONDS : parseInt(watchdog, 10),
     isCompiled: mark('compile', /^never$/, 'never') === undefined,

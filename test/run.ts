@@ -8,6 +8,7 @@
 // Words and `--level` select the files (scripts/test-files.mjs). `--in=DIR` takes them from DIR instead of test/. With `--retry`, a file that
 // has failed runs once more at the end, alone, unless its marks forbid it. If it passes then, it counts as passed, and is named as flaky.
 // `--jobs=N` runs N files at a time. `--record-times` writes the times of those that pass to times.txt.
+// A file whose `sources` are unchanged runs only if a word selects it (runner/unchanged.ts).
 // The files run from their bundles (scripts/setup/build-tests.mjs), unless a mark, `--in` or coverage forbids it.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -18,9 +19,11 @@ import { bundledName, chooseTests, leftOutTests, nameIn, optionOf, type TestFile
 import { packageRoot } from '../src/actors/base/stores/package-root.ts';
 import { mapStackToSources } from '../src/actors/base/stores/source-maps.ts';
 import { describeLeftOut } from './runner/left-out.ts';
+import { createProcessorMeter } from './runner/processor-time.ts';
 import { atMost, fillCores, type Job, runQueue } from './runner/queue.ts';
 import { giveSpareTime, PRIORITIES } from './runner/spare-time.ts';
-import { processorSecondsOfChildren, readTimes, saveTimes, type Times } from './runner/times.ts';
+import { readTimes, saveTimes, type Times } from './runner/times.ts';
+import { hashOfSources, readPassed, savePassed } from './runner/unchanged.ts';
 import { platform } from '../src/actors/base/stores/platform.ts';
 
 const root = resolve(fileURLToPath(packageRoot));
@@ -41,8 +44,6 @@ const KILL_DELAY_MS = 1_000;
 /** Children of a process may keep its output open after it has exited. The runner does not wait for them. */
 const OUTPUT_GRACE_MS = 1_000;
 const GIST_LENGTH = 800;
-/** Node.js 22 or later, for the simulations. With 24, sim/waits takes 30 % less processor time than with 20. */
-const SIMULATION_NODE = process.env['VEDETTE_SIMULATION_NODE'];
 /** By default, a simulation spends up to half of its processor time on optimizing code and collecting garbage. */
 const SIMULATION_FLAGS = [
   '--max-inlined-bytecode-size-cumulative=100',
@@ -52,9 +53,7 @@ const SIMULATION_FLAGS = [
   // No core is free for helper threads.
   '--single-threaded',
   // V8 optimizes lukewarm code too soon. The flag against that has a new name after Node.js 20.
-  process.version.startsWith('v20.') && !SIMULATION_NODE
-    ? '--interrupt-budget=500000'
-    : '--invocation-count-for-turbofan=30000',
+  process.version.startsWith('v20.') ? '--interrupt-budget=500000' : '--invocation-count-for-turbofan=30000',
 ];
 
 type PlannedFile = TestFile & Job;
@@ -77,19 +76,12 @@ interface End {
 const NOT_RUN: End = { output: '', code: null, signal: null, hung: false, processorSeconds: 0 };
 
 const running = new Set<ChildProcess>();
-let countedSeconds = processorSecondsOfChildren();
+const meter = createProcessorMeter();
 
 const watchdogOf = (file: TestFile): number => SLOWDOWN * file.watchdogSeconds;
 const nameOf = (file: TestFile): string => nameIn(directory, file.path);
 const isSimulation = (file: TestFile): boolean => nameOf(file).startsWith('sim/');
 const getsSpareTime = (file: TestFile): boolean => isSimulation(file) || file.runsInSpareTime;
-
-/** Returns the processor time of the child that has just exited. */
-function takeProcessorSeconds(): number {
-  const before = countedSeconds;
-  countedSeconds = processorSecondsOfChildren();
-  return countedSeconds - before;
-}
 
 /** Checks the text of a file for suites that never run, and skipped tests. Null if there are none. */
 function findUnrunTests(file: string): string | null {
@@ -137,14 +129,14 @@ function environmentOf(file: TestFile): NodeJS.ProcessEnv {
 
 /** @param busyUntil for a file that gets only spare time: resolves when the other jobs have ended. Its timeout begins then. */
 function runProcess(file: TestFile, busyUntil?: Promise<unknown>): Promise<End> {
-  const node = (isSimulation(file) && SIMULATION_NODE) || process.execPath;
-  const child = spawn(node, nodeArguments(file), {
+  const child = spawn(process.execPath, nodeArguments(file), {
     cwd: root,
     stdio: ['ignore', 'pipe', 'pipe'],
     env: environmentOf(file),
     detached: !platform.isWindows,
   });
   running.add(child);
+  const takeProcessorSeconds = child.pid === undefined ? () => 0 : meter.watch(child.pid);
   const priority = file.level === 'slow' ? PRIORITIES.lowest : PRIORITIES.low;
   if (busyUntil !== undefined && child.pid !== undefined) giveSpareTime(child.pid, priority);
   let output = '';
@@ -245,17 +237,19 @@ const recorded = readTimes(directory);
 function plan(file: TestFile): PlannedFile {
   const times = recorded.get(nameOf(file));
   const seconds = times?.seconds ?? file.watchdogSeconds * PART_OF_WATCHDOG[file.level];
-  // A file that is measured gets a whole core. Otherwise it would seem to need less with each measurement.
-  // So does one with machines, a browser or Wine, because it does not wait for most of their processes, and so these are not counted.
-  const isUndercounted =
-    nameOf(file).startsWith('machines/') || file.needs.some((need) => ['chromium', 'wine'].includes(need));
-  const getsCore = times === undefined || recordsTimes || isUndercounted;
-  const processorSeconds = getsCore ? seconds : times.processorSeconds;
-  return { ...file, seconds, processorSeconds, isSimulation: getsSpareTime(file) };
+  return { ...file, seconds, processorSeconds: times?.processorSeconds ?? seconds, isSimulation: getsSpareTime(file) };
 }
 
 const chosen = chooseTests(root, directory, args);
-const files = chosen.filter((file) => file.isForThisSystem).map(plan);
+const possible = chosen.filter((file) => file.isForThisSystem);
+const hashes = new Map(
+  possible.filter(({ sources }) => sources.length > 0).map((file) => [nameOf(file), hashOfSources(root, file)]),
+);
+const hasWords = args.some((arg) => !arg.startsWith('--'));
+const passedWith = readPassed(directory);
+const isKnown = (name: string): boolean => passedWith.get(name) === hashes.get(name);
+const unchanged = hasWords ? [] : [...hashes.keys()].filter(isKnown);
+const files = possible.filter((file) => !unchanged.includes(nameOf(file))).map(plan);
 const results = new Map<TestFile, Result>();
 const hasFailed = (file: TestFile): boolean => results.get(file)?.failed !== 0;
 
@@ -263,11 +257,31 @@ async function runAndReport(file: TestFile, busyUntil?: Promise<unknown>): Promi
   const result = await runFile(file, busyUntil);
   results.set(file, result);
   report(file, result);
-  if (!recordsTimes || result.failed > 0) return;
-  // A simulation has waited for spare time, so only its processor time says how long it is.
-  const { processorSeconds } = result;
-  const seconds = getsSpareTime(file) ? processorSeconds : result.seconds;
-  saveTimes(directory, nameOf(file), { seconds, processorSeconds });
+}
+
+/** Compares the processor time of the files that have ended with their recorded one. */
+function slowness(): number {
+  let measured = 1;
+  let expected = 1;
+  for (const [file, { processorSeconds }] of results) {
+    const times = recorded.get(nameOf(file));
+    if (times === undefined) continue;
+    measured += processorSeconds;
+    expected += times.processorSeconds;
+  }
+  return measured / expected;
+}
+
+/** This waits for the end, because a change below test/ lets the next set-up bundle the tests again, and some tests run the set-up. */
+function saveTables(): void {
+  const times = new Map<string, Times>();
+  for (const [file, { failed, seconds, processorSeconds }] of results) {
+    // A simulation has waited for spare time, so only its processor time says how long it is.
+    if (failed === 0)
+      times.set(nameOf(file), { seconds: getsSpareTime(file) ? processorSeconds : seconds, processorSeconds });
+  }
+  if (recordsTimes) saveTimes(directory, times);
+  savePassed(directory, new Map([...hashes].filter(([name]) => times.has(name) && !isKnown(name))));
 }
 
 /** Simulations get only spare time while other files are left. */
@@ -275,7 +289,7 @@ async function runOnAllCores(): Promise<void> {
   const left = new Set(files.filter((file) => !file.isSimulation));
   let becomeFree = () => {};
   const busyUntil = new Promise<void>((resolve) => (becomeFree = resolve));
-  await runQueue(files, fillCores(CORES, MOST_JOBS), async (file) => {
+  await runQueue(files, fillCores(CORES, MOST_JOBS, slowness), async (file) => {
     await runAndReport(file, file.isSimulation && left.size > 0 ? busyUntil : undefined);
     left.delete(file);
     if (left.size === 0) becomeFree();
@@ -288,6 +302,7 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     process.exit(130);
   });
 }
+process.on('exit', saveTables);
 const jobs = optionOf(args, 'jobs');
 if (jobs === undefined) await runOnAllCores();
 else await runQueue(files, atMost(Number(jobs)), runAndReport);
@@ -299,6 +314,7 @@ await runQueue(retried, atMost(1), runAndReport);
 process.stdout.write(describeLeftOut(leftOutTests(root, directory, args).map(nameOf), args));
 for (const file of chosen.filter((one) => !one.isForThisSystem))
   process.stdout.write(`left out, because it needs Linux: ${nameOf(file)}\n`);
+for (const name of unchanged) process.stdout.write(`left out, because it has passed with these sources: ${name}\n`);
 for (const file of retried.filter((one) => !hasFailed(one)))
   process.stdout.write(
     `first run of ${nameOf(file)}: ${gistOf(firstOutputs.get(file) ?? '')}\nflaky: ${nameOf(file)}\n`,

@@ -18,24 +18,36 @@ export type Fits = (job: Job, running: readonly Job[]) => boolean;
 
 /** The files in real time may use this part of the cores on average. The rest is for their peaks. */
 const PLANNED_LOAD = 0.8;
-/** The recorded times miss daemons. So no file counts as less than this part of a core. */
-const LEAST_SHARE = 0.3;
+/** Even a file that mostly waits has peaks, so none counts as less than this part of a core. */
+const LEAST_SHARE = 0.25;
 
-const shareOf = ({ seconds, processorSeconds }: Job): number => Math.max(LEAST_SHARE, processorSeconds / seconds);
+/**
+ * The part of a core that a file needs on this machine. Either it takes as long as recorded, like a cluster that waits for an alert. Or it
+ * waits as long, and computes between its waits. The larger share counts.
+ */
+function shareOf({ seconds, processorSeconds }: Job, slowness: number): number {
+  if (processorSeconds >= seconds) return processorSeconds / seconds;
+  const computing = processorSeconds * slowness;
+  const shortest = Math.min(seconds, seconds - processorSeconds + computing);
+  return Math.max(LEAST_SHARE, Math.min(1, computing / shortest));
+}
 
 const disturbs = (job: Job, others: readonly Job[]): boolean =>
   others.length > 0 && [job, ...others].some(({ runsAlone }) => runsAlone);
 
-/** @param mostJobs the number of files that the memory holds. */
+/**
+ * @param mostJobs the number of files that the memory holds.
+ * @param slowness says how many times their recorded processor time the files take on this machine.
+ */
 export const fillCores =
-  (cores: number, mostJobs: number): Fits =>
+  (cores: number, mostJobs: number, slowness = () => 1): Fits =>
   (job, running) => {
     const alike = running.filter(({ isSimulation }) => isSimulation === job.isSimulation);
     // Each kind has a place of its own. Otherwise a simulation that hangs could wait forever for the other files.
     if (alike.length === 0) return true;
     if (running.length >= mostJobs || disturbs(job, alike)) return false;
     if (alike.length < cores) return true;
-    const load = [job, ...alike].reduce((sum, one) => sum + shareOf(one), 0);
+    const load = [job, ...alike].reduce((sum, one) => sum + shareOf(one, slowness()), 0);
     return !job.isSimulation && load <= PLANNED_LOAD * cores;
   };
 

@@ -4,13 +4,11 @@ import { join } from 'node:path';
 
 export interface Times {
   readonly seconds: number;
-  /** Of the file's process, and of the children that it has waited for. */
+  /** Of the file's process, and of all below it. */
   readonly processorSeconds: number;
 }
 
 const HEAD = '# seconds, processor seconds, file. `npm test -- --record-times WORD` measures again.';
-/** /proc counts processor time in these ticks on every processor that Node.js supports. */
-const TICKS_PER_SECOND = 100;
 
 const tableIn = (directory: string): string => join(directory, 'times.txt');
 
@@ -24,22 +22,11 @@ export function readTimes(directory: string): Map<string, Times> {
 }
 
 /** Keeps the lines of other files, if these still exist. */
-export function saveTimes(directory: string, file: string, measured: Times): void {
+export function saveTimes(directory: string, measured: ReadonlyMap<string, Times>): void {
   const column = (seconds: number): string => seconds.toFixed(1).padStart(6);
-  const lines = [...readTimes(directory).set(file, measured)]
+  const lines = [...new Map([...readTimes(directory), ...measured])]
     .filter(([name]) => existsSync(join(directory, name)))
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([name, times]) => `${column(times.seconds)} ${column(times.processorSeconds)}  ${name}`);
   writeFileSync(tableIn(directory), `${[HEAD, ...lines].join('\n')}\n`);
-}
-
-/** The processor time of all children that have exited. When one exits, it grows by the time of that child. It is 0 without /proc. */
-export function processorSecondsOfChildren(): number {
-  if (!existsSync('/proc/self/stat')) return 0;
-  const stat = readFileSync('/proc/self/stat', 'utf8');
-  const [user, system] = stat
-    .slice(stat.lastIndexOf(')') + 2)
-    .split(' ')
-    .slice(13, 15);
-  return (Number(user) + Number(system)) / TICKS_PER_SECOND;
 }

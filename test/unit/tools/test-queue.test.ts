@@ -40,6 +40,12 @@ test('files that mostly wait share the cores, until these are nearly full', asyn
   assert.equal(await starts(files), { a: 0, b: 0, c: 0, d: 0, e: 20 });
 });
 
+test('on a slower machine than that of the recorded times, fewer files share the cores', async () => {
+  const files = { a: waiting(50), b: waiting(40), c: waiting(30), d: waiting(20) };
+  const slower = fillCores(2, 24, () => 2);
+  assert.equal(await starts(files, slower), { a: 0, b: 0, c: 40, d: 50 });
+});
+
 test('files that seem to need no processor do not all start at once', async () => {
   const idle = { ...busy(10), processorSeconds: 0 };
   const files = Object.fromEntries(Array.from({ length: 8 }, (_, at) => [at, idle]));

@@ -1,14 +1,17 @@
 // level: slow
 // watchdog: 180s
 // compile: never
+// sources: test/run.ts test/runner test/support/open-handles.ts scripts/test.mjs scripts/test-files.mjs
 // Runs the test runner, as `npm test` has bundled it, on files that hang, crash, have no tests, or fail by chance.
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readTimes } from '../../runner/times.ts';
+import { readPassed } from '../../runner/unchanged.ts';
+import { tempDirectory } from '../../support/temp.ts';
 import { until } from '../../support/until.ts';
 
 const test = suite('test runner');
@@ -26,7 +29,8 @@ function run(files: Readonly<Record<string, string>>, ...args: string[]) {
       writeFileSync(join(directory, name.includes('.') ? name : `${name}.test.ts`), text);
     const words = ['dist/tests/run.js', `--in=${directory}`, ...args];
     const { status, stdout, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' });
-    return { status, stdout, stderr, last: stdout.trimEnd().split('\n').at(-1), times: readTimes(directory) };
+    const last = stdout.trimEnd().split('\n').at(-1);
+    return { status, stdout, stderr, last, times: readTimes(directory), passed: readPassed(directory) };
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
@@ -146,16 +150,43 @@ test('recorded times decide the order, before the guesses', () => {
   assert.equal(order, ['a', 'b']);
 });
 
-test('--record-times counts the processor time of children, and forgets deleted files', () => {
-  const busy = 'while (process.cpuUsage().user < 4e6);';
+test('--record-times counts the processor time of children, also of one that nobody waits for, and forgets deleted files', () => {
+  const busy = "while (process.cpuUsage().user < 3e6); console.log('done');";
+  // The runner looks every two seconds.
+  const leaves = `const child = spawn(process.execPath, ['-e', "${busy} setInterval(() => {}, 1000)"]);
+await once(child.stdout, 'data');
+await sleep(5000);
+child.stdout.destroy(), child.stderr.destroy(), child.stdin.destroy(), child.unref();`;
+  const imports = `import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';`;
   const files = {
-    parent: `${HEAD}import { spawnSync } from 'node:child_process';\nspawnSync(process.execPath, ['-e', '${busy}']);\n${ONE}`,
+    leaves: `${HEAD}${imports}\n${leaves}\n${ONE}`,
+    parent: `${HEAD}${imports}\nspawnSync(process.execPath, ['-e', "${busy}"]);\n${ONE}`,
     other: `// level: slow\n${HEAD}${ONE}`,
     'times.txt': '9.0 1.0 other.test.ts\n9.0 1.0 deleted.test.ts\n',
   };
   const { times } = run(files, '--record-times');
-  assert.equal([...times.keys()], ['other.test.ts', 'parent.test.ts']);
-  assert.ok((times.get('parent.test.ts')?.processorSeconds ?? 0) >= 4);
+  assert.equal([...times.keys()], ['leaves.test.ts', 'other.test.ts', 'parent.test.ts']);
+  for (const name of ['leaves', 'parent']) assert.ok((times.get(`${name}.test.ts`)?.processorSeconds ?? 0) >= 3, name);
+});
+
+test('a file with sources runs until it has passed with them, after each change, and when a word selects it', () => {
+  const folder = tempDirectory('sources');
+  writeFileSync(join(folder, 'tool'), 'one');
+  const tool = `// sources: ${relative('.', folder)}\n${HEAD}${ONE}`;
+  const passed = `${run({ tool }).passed.get('tool.test.ts')}  tool.test.ts\n`;
+  const files = { tool, 'passed.txt': passed };
+  assert.match(run(files).stdout, 'it has passed with these sources: tool.test.ts\n0 passed, 0 failed');
+  assert.is(run(files, 'tool').last, '1 passed, 0 failed');
+
+  const broken = run({ ...files, tool: `${tool}\nprocess.exit(1);` });
+  assert.is(broken.status, 1);
+  assert.ok(passed.startsWith(broken.passed.get('tool.test.ts') ?? 'none'), 'a failure is not recorded');
+  writeFileSync(join(folder, 'tool'), 'two');
+  assert.is(run(files).last, '1 passed, 0 failed');
+  rmSync(folder, { recursive: true });
+  assert.match(run(files).stderr, folder);
 });
 
 test('a simulation that hangs beside other files is still ended', () => {
