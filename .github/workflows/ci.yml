@@ -1,5 +1,6 @@
 # Runs the parts of .ci/run that work on GitHub's own runners, each as a job. test/machines needs Debian 12, root, and control groups of
 # version 1, which these runners lack. So that job is off until the repository's variable CI_RUNNER has the label of such a machine.
+# The slow tests use Node.js 24, which the packages carry. The others use the oldest version that gets security fixes.
 name: CI
 on:
   push:
@@ -75,7 +76,7 @@ jobs:
     timeout-minutes: 45
     # The tests install Debian 12's programs as root. Some make namespaces, and some wait until an orphaned process is gone.
     container:
-      image: node:22-bookworm
+      image: node:24-bookworm
       options: --privileged --init
     steps:
       # The upgrade tests build earlier releases.
@@ -98,7 +99,7 @@ jobs:
       - uses: actions/checkout@v4
         with: { fetch-depth: 0, persist-credentials: false }
       - uses: actions/setup-node@v4
-        with: { node-version: 22 }
+        with: { node-version: 24 }
       - uses: mamba-org/setup-micromamba@v2
         with: { init-shell: none }
       - run: sudo git config --global --add safe.directory "$PWD"

@@ -2,10 +2,10 @@
 // That overlay has 4 GiB and is in memory. So a machine cannot fill the host's disk, and removing its files takes no time.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { createReadStream, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { type Commands, createCommands, quoted } from './commands.ts';
 import { debianRoot, type Release } from './debian-root.ts';
-import { packingArguments } from './program-files.ts';
+import { nodePackingArguments, packingArguments } from './program-files.ts';
 import { mountedHierarchies, openSandbox, type Sandbox } from './sandbox.ts';
 
 export interface SystemdOptions {
@@ -86,6 +86,13 @@ export async function bootSystemd(options: SystemdOptions = {}): Promise<Systemd
     });
   }
 
+  async function copy(to: string, packing: readonly string[]): Promise<void> {
+    const tar = spawn('tar', ['-c', ...packing], { stdio: ['ignore', 'pipe', 'inherit'] });
+    const unpack = `mkdir -p ${to} && tar -x --no-same-owner -C ${to}`;
+    const [[code]] = await Promise.all([once(tar, 'exit'), run(unpack, tar.stdout)]);
+    if (code !== 0) throw new Error('tar could not read the program');
+  }
+
   await untilBooted();
   return {
     ...commands,
@@ -94,11 +101,8 @@ export async function bootSystemd(options: SystemdOptions = {}): Promise<Systemd
     write: async (path, text) =>
       void (await run(`install -D -m 644 /dev/null ${quoted(path)} && cat >${quoted(path)}`, text)),
     async copyProgram() {
-      const tar = spawn('tar', ['-c', ...packingArguments()], { stdio: ['ignore', 'pipe', 'inherit'] });
-      const unpack = `mkdir -p ${UNPACKED}/node && tar -x --no-same-owner -C ${UNPACKED}`;
-      const [[code]] = await Promise.all([once(tar, 'exit'), run(unpack, tar.stdout)]);
-      if (code !== 0) throw new Error('tar could not read the program');
-      await run(`cd ${UNPACKED}/node && cat >node && chmod 755 node`, createReadStream(process.execPath));
+      await copy(UNPACKED, packingArguments());
+      await copy(`${UNPACKED}/node`, nodePackingArguments());
       return `${UNPACKED}/bin/vedette`;
     },
     async reboot() {

@@ -8,6 +8,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { quoted } from '../../bench/machines/commands.ts';
 import { IMAGE, startDocker } from '../../bench/machines/docker.ts';
+import { NODE_LIBRARIES } from '../../bench/machines/program-files.ts';
 import { peerProgram } from '../support/peer-programs.ts';
 import { until } from '../support/until.ts';
 
@@ -53,7 +54,7 @@ services:
   base:
     image: prom/prometheus:\${TAG:-v3.5.3}
     user: '0'
-    volumes: ['/usr:/usr:ro', '${resolve('.')}:/opt/vedette:ro', '${process.execPath}:/bin/node:ro', '${PROMETHEUS}:/bin/prometheus:ro']`,
+    volumes: ['/usr:/usr:ro', '${resolve('.')}:/opt/vedette:ro', '${process.execPath}:/bin/node:ro', '${NODE_LIBRARIES}:/bin/lib:ro', '${PROMETHEUS}:/bin/prometheus:ro']`,
   'compose.yaml': `
 x-idle: &idle { entrypoint: [sleep, '1000'], stop_signal: SIGKILL }
 services:

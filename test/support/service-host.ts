@@ -4,6 +4,7 @@ import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
+import { NODE_LIBRARIES } from '../../bench/machines/program-files.ts';
 import { shellWord } from '../../src/core/host/services/shell.ts';
 
 const NAMESPACES = ['--net', '--pid', '--fork', '--mount-proc', '--kill-child'];
@@ -18,8 +19,8 @@ const setUp = (servers: string) => `set -e
 ip link set lo up
 for d in /run /dev/shm /var/log /sys/fs/cgroup; do mount -t tmpfs -o mode=755 tmpfs $d; done
 chmod 1777 /dev/shm
-mkdir /run/bin /run/vedette; touch /run/bin/node
-mount --bind "$0" /run/bin/node; mount --bind . /run/vedette; cd /
+mkdir -p /run/bin/lib /run/vedette; touch /run/bin/node
+mount --bind "$0" /run/bin/node; mount --bind "$1" /run/bin/lib; mount --bind . /run/vedette; cd /
 printf '#!/bin/sh\\nif [ "$1" = -u ]; then u=$2; shift 2; exec runuser -u "$u" -- "$@"; fi\\nexec "$@"\\n' >/run/bin/sudo
 printf '#!/bin/sh\\nexec /run/bin/node /run/vedette/bin/vedette.mjs "$@"\\n' >/run/bin/vedette
 chmod +x /run/bin/sudo /run/bin/vedette
@@ -50,7 +51,9 @@ export interface ServiceHost {
 /** @param servers a script that starts other servers in place of those three. */
 export async function startServiceHost(servers = USUAL_SERVERS): Promise<ServiceHost> {
   const env = { PATH: '/run/bin:/usr/sbin:/usr/bin:/sbin:/bin', LANG: 'C.UTF-8' };
-  const holder = spawn('unshare', [...NAMESPACES, 'bash', '-c', setUp(servers), process.execPath], { env });
+  const holder = spawn('unshare', [...NAMESPACES, 'bash', '-c', setUp(servers), process.execPath, NODE_LIBRARIES], {
+    env,
+  });
   const close = () => void holder.kill('SIGKILL');
   process.on('exit', close);
   let errors = '';

@@ -34,6 +34,7 @@ const stops: (() => void)[] = [];
 
 const RELAY = `
 const net = require('node:net');
+process.setuid(Number(process.argv[2]));
 const server = net.createServer((client) => {
   const peer = net.connect({ host: '127.0.0.1', ...JSON.parse(process.argv[1]) });
   for (const socket of [client, peer]) socket.on('error', () => {});
@@ -43,7 +44,8 @@ server.listen(0, '127.0.0.1', () => console.log(String(server.address().port)));
 
 /** Returns a port whose connections reach `port` as those of this user, as with `ssh -L`. */
 async function as(uid: number, port: number, options = {}): Promise<number> {
-  const relay = spawn(process.execPath, ['-e', RELAY, JSON.stringify({ port, ...options })], { uid, cwd: '/' });
+  // It starts as root, because the user may not be able to reach this Node.js.
+  const relay = spawn(process.execPath, ['-e', RELAY, JSON.stringify({ port, ...options }), String(uid)]);
   stops.push(() => relay.kill());
   return Number(String(await once(relay.stdout, 'data')));
 }
