@@ -59,6 +59,9 @@ export async function flagsPage(): Promise<string> {
 export async function chartFlags(): Promise<string> {
   const lists = (await loadDeclarations())
     .filter(({ name }) => ['agent', 'broker', 'dashboard'].includes(name))
-    .map(({ name, flags }) => `${[`${name}:`, ...Object.keys(flags), 'config'].join('\n  - ')}\n`);
+    .map(
+      ({ name, flags, removedFlags = [] }) =>
+        `${[`${name}:`, ...Object.keys(flags), ...removedFlags, 'config'].join('\n  - ')}\n`,
+    );
   return `# npm run reference writes this file.\n${lists.join('')}`;
 }

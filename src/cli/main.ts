@@ -2,7 +2,7 @@
 //
 // Exit codes: 0 success, 1 failure, 2 wrong usage, 3 an expectation of a scenario was not met
 import { type Command, parseFlags } from './common/flags.ts';
-import { setLogFormat } from './common/process/log.ts';
+import { setLogFormat, warn } from './common/process/log.ts';
 import { fail, finish, prepareProcess, programVersion } from './common/process/process.ts';
 import { findCommand } from './find-command.ts';
 import { helpOf, section } from './help.ts';
@@ -76,6 +76,8 @@ async function run(written: readonly string[], showsAll = written.includes('--he
     return 0;
   }
   if ('log-format' in command.flags) setLogFormat(values.text('log-format'));
+  for (const name of command.removedFlags ?? [])
+    if (values.isSet(name)) warn(`--${name} no longer exists, and has no effect. Remove it from the settings`);
   try {
     return await command.run(values);
   } catch (error) {

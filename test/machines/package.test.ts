@@ -108,7 +108,9 @@ async function callJob(name: string, variables = ''): Promise<string> {
 }
 
 test('the package upgrades a server of the last release, and the list of hosts shows which agent is old', async () => {
-  const printed = await shop.run(`/media/old/bin/vedette install server --shards 1 --retention 30d --journal`);
+  const printed = await shop.run(
+    `/media/old/bin/vedette install server --shards 1 --retention 30d --journal --parquet off`,
+  );
   token = /vedette_\S+/.exec(printed)?.[0] ?? '';
   await web.write('/root/ca.crt', await shop.run('cat /etc/vedette/certs/ca.crt'));
   await web.write('/root/token', await shop.run('vedette tokens create --role agent'));
@@ -121,6 +123,7 @@ test('the package upgrades a server of the last release, and the list of hosts s
   assert.match(upgrade, `replacing vedette ${LAST} with ${version}`);
   assert.match(upgrade, 'vedette-dashboard stays stopped');
   assert.match(await shop.run('cat /etc/vedette/agent.yaml'), /^watch: "?all/m);
+  assert.not.match(await shop.run('cat /etc/vedette/broker.yaml'), 'parquet');
   const versions = async () =>
     (await get<Json<'HostList'>>(shop, '/api/v1/hosts'))?.hosts.map((host) => host.agentVersion).join();
   await until('both versions are listed', async () => (await versions()) === `${version},${LAST}`, WAIT_MS);

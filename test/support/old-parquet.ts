@@ -40,7 +40,6 @@ export const migrate = (data: string, options: Partial<HistoryMigrationPorts> = 
     disk: createNodeDisk(),
     data,
     convert,
-    deletesParquet: false,
     clock: createRealClock(),
     say() {},
     warn() {},
@@ -59,7 +58,7 @@ async function writeParquet(folder: string, level: HistoryLevel, blocks: readonl
   return `${folder}/${name}`;
 }
 
-/** Adds the files that `--parquet on` kept beside the blocks of shard 0. No block may be merged, or have expired. */
+/** Adds the files that release 0.6.0 could keep beside the blocks of shard 0. No block may be merged, or have expired. */
 export async function addParquet(data: string): Promise<void> {
   const disk = createNodeDisk();
   for (const { raw, minute } of listFiles(disk, data).slice(0, 1))

@@ -50,6 +50,8 @@ export interface Command {
   readonly forContributors?: { readonly words: readonly string[]; readonly flags: readonly string[] };
   /** The configuration file, if none is given. */
   readonly config?: string;
+  /** Flags with a value that an earlier release had. They are ignored with a warning, so that a service whose settings have one still starts. */
+  readonly removedFlags?: readonly string[];
   /** Resolves to the exit code when the command ends. */
   readonly run: (values: Values) => Promise<number>;
 }
@@ -72,6 +74,8 @@ const COMMON: Flags = {
   config: { value: 'FILE', help: 'YAML file with the same names as the flags' },
   help: { help: 'show this help' },
 };
+
+const REMOVED: Flag = { value: 'VALUE', help: '' };
 
 export const flagsOf = ({ flags }: Command): Flags => ({ ...flags, ...COMMON });
 
@@ -122,7 +126,8 @@ export const environmentName = (name: string, flag?: Flag): string =>
 
 /** @throws VedetteError INVALID_ARGUMENT for unknown flags, missing values and invalid files. */
 export function parseFlags(command: Command, written: readonly string[], environment: NodeJS.ProcessEnv): Values {
-  const flags = flagsOf(command);
+  const known = flagsOf(command);
+  const flags: Flags = { ...known, ...Object.fromEntries(command.removedFlags?.map((name) => [name, REMOVED]) ?? []) };
   const args = joinOnOff(written, flags);
   const options = mapValues(flags, ({ value }, name) => ({
     type: value === undefined ? ('boolean' as const) : ('string' as const),
@@ -130,7 +135,7 @@ export function parseFlags(command: Command, written: readonly string[], environ
   }));
   // `-http` would be read as `-h` and further letters.
   const oneDash = args.find((arg) => /^-[a-z]{2}/.test(arg) && Object.hasOwn(flags, arg.slice(1).split('=')[0] ?? ''));
-  if (oneDash !== undefined) throw unknownFlag(oneDash, Object.keys(flags), command.name);
+  if (oneDash !== undefined) throw unknownFlag(oneDash, Object.keys(known), command.name);
   const { tokens } = parseArgs({ args: [...args], options, strict: false, allowPositionals: true, tokens: true });
   const given = new Map<string, readonly string[]>();
   const words: string[] = [];
@@ -140,7 +145,7 @@ export function parseFlags(command: Command, written: readonly string[], environ
     if (token.kind === 'positional') words.push(token.value);
     if (token.kind !== 'option') continue;
     const flag = Object.hasOwn(flags, token.name) ? flags[token.name] : undefined;
-    if (flag === undefined) throw unknownFlag(args[token.index] ?? token.rawName, Object.keys(flags), command.name);
+    if (flag === undefined) throw unknownFlag(args[token.index] ?? token.rawName, Object.keys(known), command.name);
     // In `--id --grpc ADDR` the value of --id is missing. A value that starts with dashes is written --id=--x.
     const isNextFlag = token.inlineValue !== true && token.value?.startsWith('--') === true;
     if (flag.value !== undefined && (token.value === undefined || token.value === '' || isNextFlag)) {

@@ -35,12 +35,13 @@ export async function installCommand(role: string | undefined): Promise<Command>
       run: () => Promise.reject(noRole(role)),
     };
   const service = await openService(role);
-  const { flags, config } = service.command;
+  const { flags, removedFlags = [], config } = service.command;
   return {
     name: `install ${role}`,
     summary: `run ${role === 'agent' ? 'an' : 'a'} ${role} as a service of this host`,
     words: '',
     flags: { ...flags, 'keep-stopped': keepStoppedFlag, print: printFlag },
+    removedFlags,
     ...(config === undefined ? {} : { config }),
     run: (values) =>
       install(role, service, role === 'agent' ? withDefaults(values, { watch: watchOf(config) }) : values),

@@ -22,17 +22,7 @@ import type { Role } from './roles.ts';
 
 /** Flags that are passed on unchanged. */
 export const PASSED_ON = {
-  broker: [
-    'data',
-    'memory',
-    'shards',
-    'zone',
-    'retention',
-    'retention-rollups',
-    'retention-bytes',
-    'parquet',
-    'hold-formats',
-  ],
+  broker: ['data', 'memory', 'shards', 'zone', 'retention', 'retention-rollups', 'retention-bytes', 'hold-formats'],
   dashboard: [
     'quic',
     'public-host',

@@ -74,6 +74,7 @@ export async function serverCommand(): Promise<Command> {
       'public-host': { value: 'NAME,…', help: 'further names of the dashboard, for its certificate' },
       print: printFlag,
     },
+    removedFlags: ['parquet'],
     run: (values) => installServer(services, values),
   };
 }

@@ -141,26 +141,25 @@ async function expected(parts: number, fromHour = 0) {
   return answers;
 }
 
-for (const deletesParquet of [false, true])
-  test(`a kill at any step loses nothing, ${deletesParquet ? 'with' : 'without'} --parquet off`, async () => {
-    const whole = await expected(2);
-    const template = await oldData(2);
-    for (let changes = 0, isKilled = true; isKilled; changes++) {
-      const data = copyOf(template);
-      const { disk, death, kill } = mortalDisk(changes);
-      const hasEnded = old.migrate(data, { disk, convert, deletesParquet }).then(
-        () => true,
-        () => false,
-      );
-      isKilled = !(await Promise.race([death.then(() => false), hasEnded]));
-      await kill();
-      const store = await start(data, { deletesParquet });
-      assert.deepEqual([await answersOf(store), damagedIn(store)], [whole, 0]);
-      assert.deepEqual(parquetIn(data), deletesParquet ? [] : parquetIn(template));
-      assert.deepEqual(pathsIn(data, /shard-0\/\d.*\.part$/), []);
-      assert.ok(changes < 100);
-    }
-  });
+test('a kill at any step loses nothing', async () => {
+  const whole = await expected(2);
+  const template = await oldData(2);
+  for (let changes = 0, isKilled = true; isKilled; changes++) {
+    const data = copyOf(template);
+    const { disk, death, kill } = mortalDisk(changes);
+    const hasEnded = old.migrate(data, { disk, convert }).then(
+      () => true,
+      () => false,
+    );
+    isKilled = !(await Promise.race([death.then(() => false), hasEnded]));
+    await kill();
+    const store = await start(data);
+    assert.deepEqual([await answersOf(store), damagedIn(store)], [whole, 0]);
+    assert.deepEqual(parquetIn(data), parquetIn(template));
+    assert.deepEqual(pathsIn(data, /shard-0\/\d.*\.part$/), []);
+    assert.ok(changes < 100);
+  }
+});
 
 test('an earlier release that was killed in a merge, or between the two files of a part, has lost nothing', async () => {
   const data = await oldData(9);
@@ -195,7 +194,7 @@ test('Parquet files outlast retention and the move of their shard, and their row
   assert.deepEqual([(await restart(data)).shards(), parquetIn(data)], [[], files]);
 });
 
-test('the copy of --parquet on stays as it is, and stands in for no lost block', async () => {
+test('a copy in Parquet stays as it is, and stands in for no lost block', async () => {
   const data = tempDirectory('conversion');
   for (const part of [1, 2]) await storePart(open(data), part);
   await old.addParquet(data);
@@ -236,9 +235,11 @@ test('a damaged Parquet file costs only its rows, until a replica sends its bloc
   const data = await oldData(3);
   damage(`${data}/history/raw/shard-0`, '2-');
   const log: string[] = [];
-  const store = await start(data, { deletesParquet: true, warn: (line) => log.push(line) });
+  const said: string[] = [];
+  const store = await start(data, { say: (line) => said.push(line), warn: (line) => log.push(line) });
+  assert.doesNotMatch(said.join(), /you can delete them/);
   assert.match(log.join('\n'), /^could not convert .*raw.shard-0.2-2.* has the wrong checksum$/);
-  assert.deepEqual([damagedIn(store), parquetIn(data).length], [1, 1]);
+  assert.deepEqual([damagedIn(store), parquetIn(data).length], [1, 6]);
   assert.notEqual((await answersOf(store)).missing[2], null);
   assert.deepEqual(await answersOf(store, 2), await expected(3, 2));
 
@@ -249,6 +250,14 @@ test('a damaged Parquet file costs only its rows, until a replica sends its bloc
   await pair(store, await start(await oldData(3))).first.copyMissing(0, 0);
   for (const one of [store, await restart(data)])
     assert.deepEqual([await answersOf(one), damagedIn(one)], [await expected(3), 0]);
+});
+
+test('the rows stay when the user deletes the Parquet files that are converted', async () => {
+  const data = await oldData(2);
+  await start(data);
+  for (const path of parquetIn(data)) rmSync(`${data}/${path}`);
+  const store = await restart(data);
+  assert.deepEqual([await answersOf(store), damagedIn(store)], [await expected(2), 0]);
 });
 
 test('a Parquet file that was lost before the upgrade is missed', async () => {
@@ -333,13 +342,13 @@ test('a backup has the Parquet files that wait, and none of the others', async (
   assert.deepEqual(await answersOf(await start(backup)), await expected(3));
 });
 
-test('a broker with --parquet on converts the directory of 0.3.0, keeps its files, and then runs without DuckDB', async () => {
+test('a broker that still has --parquet off converts the directory of 0.3.0, keeps its files, and then runs without DuckDB', async () => {
   const data = stage.unpack(`${HERE}/0.3.0/broker.tar.gz`);
   const files = parquetIn(data);
-  const broker = await stage.startBroker(stage.at(THIS_CHECKOUT, stage.NOW), data, '--parquet', 'on');
+  const broker = await stage.startBroker(stage.at(THIS_CHECKOUT, stage.NOW), data, '--parquet', 'off');
   try {
     await broker.until('it has told of both', async (output) =>
-      /no longer keeps a copy.*converted 16 of 16 history files/s.test(output),
+      /--parquet no longer exists.*converted 16 of 16 history files/s.test(output),
     );
     const counts = await stage.samplesOf(
       broker,

@@ -10,10 +10,12 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parse } from 'yaml';
 import { agentCommand } from '../../../src/cli/run/agent/agent.ts';
+import { brokerCommand } from '../../../src/cli/run/broker/broker.ts';
 import { hostLabels } from '../../../src/cli/run/agent/host-labels.ts';
 import { parseHostName } from '../../../src/core/base/ids.ts';
 import { credentialFlags } from '../../../src/cli/common/connect.ts';
 import { type Command, parseFlags } from '../../../src/cli/common/flags.ts';
+import { installCommand } from '../../../src/cli/install/install.ts';
 import { helpOf } from '../../../src/cli/help.ts';
 import { mapStackToSources } from '../../../src/actors/base/stores/source-maps.ts';
 import { readYaml } from '../../../src/cli/common/files/yaml.ts';
@@ -80,6 +82,24 @@ test('a flag overrides the value of one that it excludes, as when an installed b
   assert.equal(peersAndJoin(), ['b1=a:1', undefined]);
   assert.equal(peersAndJoin('--join', 'b:1'), [undefined, 'b:1']);
   assert.equal(peersAndJoin('--join', 'b:1', '--peers', 'b1=b:1'), ['b1=b:1', 'b:1'], 'the command refuses both');
+});
+
+test('a broker accepts the removed --parquet from each source, and does not offer it', async () => {
+  const config = join(tempDirectory('flags'), 'broker.yaml');
+  writeFileSync(config, 'parquet: off\n');
+  const isSeen = (args: string[], environment = {}) =>
+    parseFlags(
+      brokerCommand,
+      ['--id', 'b1', '--grpc', 'a:1', '--http', 'a:2', '--data', 'data', ...args],
+      environment,
+    ).isSet('parquet');
+  assert.ok(isSeen(['--parquet', 'on']) && isSeen(['--parquet=false']) && isSeen(['--config', config]));
+  assert.ok(isSeen([], { VEDETTE_PARQUET: 'off' }));
+  assert.not.match(helpOf(brokerCommand), 'parquet');
+  // The Debian package runs this command on the installed settings.
+  const installed = ['--id', 'b1', '--grpc', 'a:1', '--http', 'a:2', '--config', config];
+  assert.ok(parseFlags(await installCommand('broker'), installed, {}).isSet('parquet'));
+  assert.throws(() => isSeen(['--parqet']), usage(/--help lists them/));
 });
 
 test('a repeatable flag has a list of values', () => {

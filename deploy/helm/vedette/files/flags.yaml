@@ -23,7 +23,6 @@ broker:
   - retention-rollups
   - retention-bytes
   - default-retention-bytes
-  - parquet
   - hold-formats
   - storage
   - remote-write
@@ -37,6 +36,7 @@ broker:
   - log-format
   - check
   - allow-faults
+  - parquet
   - config
 agent:
   - brokers

@@ -7,7 +7,7 @@
 //
 // Invariants
 //   1. A block gets its name only after it was synced, read again, and compared with its Parquet file. So a kill loses nothing.
-//   2. A Parquet file is deleted only on request, because a user's script may read it.
+//   2. No Parquet file is deleted, because a user's script may read it.
 //   3. The conversion leaves the log its reserve on the disk.
 //   4. Toward the size limit, a block counts for no more than its Parquet file did. So retention removes nothing for the conversion.
 import { promisify } from 'node:util';
@@ -42,8 +42,6 @@ export interface HistoryMigrationPorts {
   /** The data directory. The caller has its lock. */
   readonly data: string;
   readonly convert: Convert;
-  /** `--parquet off`. */
-  readonly deletesParquet: boolean;
   readonly clock: Clock;
   readonly say: (message: string) => void;
   readonly warn: (message: string) => void;
@@ -57,7 +55,7 @@ const RETRY_MS = 1_000;
 const isParquet = (name: string): boolean => /\.parquet(?:\.damaged)?$/.test(name);
 
 export async function migrateHistory(ports: HistoryMigrationPorts): Promise<void> {
-  const { disk, data, deletesParquet, clock, warn } = ports;
+  const { disk, data, clock, warn } = ports;
   for (;;) {
     try {
       adoptOldFiles(disk, data);
@@ -69,10 +67,7 @@ export async function migrateHistory(ports: HistoryMigrationPorts): Promise<void
       await sleep(clock, RETRY_MS);
     }
   }
-  const folders = foldersOf(readShards(disk, data));
-  // This comes first, because it makes room.
-  if (deletesParquet) for (const path of folders.flatMap(unusedIn)) succeeds(() => disk.remove(path));
-  await convertAll(ports, folders);
+  await convertAll(ports, foldersOf(readShards(disk, data)));
   tellOfUnused(ports);
 }
 
@@ -108,9 +103,6 @@ function leftoversIn(disk: Disk, { path, names, blocksPath, blockNames }: OldFol
   ];
 }
 
-const unusedIn = ({ path, names, waiting }: OldFolder): string[] =>
-  names.flatMap((name) => (isParquet(name) && !waiting.some((file) => file.name === name) ? `${path}/${name}` : []));
-
 /** The newest files come first, in case the disk has no room for all. */
 async function convertAll(ports: HistoryMigrationPorts, folders: readonly OldFolder[]): Promise<void> {
   const { data, clock, say, warn } = ports;
@@ -139,7 +131,7 @@ async function convertAll(ports: HistoryMigrationPorts, folders: readonly OldFol
   say(`converted ${converted} of ${filesText(all.length)}`);
   if (withoutRoom > 0)
     warn(
-      `the disk of ${data} is too full to convert ${filesText(withoutRoom)}. Their rows are missing until you make room and restart the broker. With --parquet off, it deletes each Parquet file that it has converted`,
+      `the disk of ${data} is too full to convert ${filesText(withoutRoom)}. Their rows are missing until you make room and restart the broker`,
     );
 }
 
@@ -159,17 +151,20 @@ async function convertOne(ports: HistoryMigrationPorts, folder: OldFolder, file:
   } finally {
     if (disk.exists(draft)) disk.remove(draft);
   }
-  if (ports.deletesParquet) succeeds(() => disk.remove(file.path));
   return true;
 }
 
 function tellOfUnused({ disk, data, say }: HistoryMigrationPorts): void {
+  const folders = foldersOf(readShards(disk, data));
+  // A file that waits may be the only one with its rows, so nobody must be told to delete it.
+  if (folders.some(({ waiting }) => waiting.length > 0)) return;
   let bytes = 0;
   // A user may be deleting them.
-  for (const path of foldersOf(readShards(disk, data)).flatMap(unusedIn))
-    succeeds(() => void (bytes += withSize(disk, { path }).bytes));
+  for (const { path, names } of folders)
+    for (const name of names.filter(isParquet))
+      succeeds(() => void (bytes += withSize(disk, { path: `${path}/${name}` }).bytes));
   if (bytes > 0)
     say(
-      `${data}/history has ${sizeText(bytes)} of Parquet files that the broker no longer reads, updates or removes. If no script reads them, start it once with --parquet off`,
+      `${data}/history has ${sizeText(bytes)} of Parquet files that the broker no longer reads, updates or removes. If no script reads them, you can delete them`,
     );
 }

@@ -15,7 +15,6 @@ import { checkFlag, type Command, publicHostFlag, storageFlag, type Values } fro
 import { allowUserFlag, localUsersOf } from '../../common/process/local-users.ts';
 import { logFormatFlag } from '../../common/process/log.ts';
 import { memoryBytesOf } from './memory-flag.ts';
-import { parquetFlag, parquetOf } from './parquet-flag.ts';
 import { remoteWriteFlags, remoteWriteOf } from './remote-write.ts';
 import { chooseRetention } from './retention.ts';
 
@@ -71,7 +70,6 @@ export const brokerFlags: Command['flags'] = {
     value: 'SIZE',
     help: 'the --retention-bytes of a broker that is given none, and has stored none',
   },
-  parquet: parquetFlag,
   'hold-formats': {
     help: 'keep the cluster from turning on new formats, so that you can return to the older version',
   },
@@ -142,7 +140,6 @@ export async function settingsOf(values: Values, disk: Disk) {
     remoteWriteTarget: await remoteWriteOf(values),
     memoryBytes: memoryBytesOf(values),
     retention: chooseRetention(values, directory, isKnown),
-    parquet: parquetOf(values),
     raft: raftOptionsOf(values),
   };
 }

@@ -51,7 +51,7 @@ import { sizeHeapByLoad } from '../../common/process/heap-growth.ts';
 import { limitInlining } from '../../common/process/inlining.ts';
 import { compactHeapAfterStart } from '../../common/process/compact-heap.ts';
 import { keepRetention } from './cluster-retention.ts';
-import { convertHistory } from './parquet-flag.ts';
+import { convertHistory } from './convert-history.ts';
 import { say, warn } from '../../common/process/log.ts';
 import {
   announce,
@@ -71,6 +71,7 @@ export const brokerCommand: Command = {
   name: 'broker',
   summary: SUMMARIES.broker,
   flags: brokerFlags,
+  removedFlags: ['parquet'],
   run(values) {
     warnOfBrokenAddon();
     return runBroker(values);
@@ -127,7 +128,7 @@ async function runBroker(values: Values): Promise<number> {
       );
   };
   const { identity, log, ...opened } = openBrokerDirectory(ports, id, start, () => randomName(16), checkIdentity);
-  await convertHistory(directory, settings.parquet);
+  await convertHistory(directory);
   tuneV8(clock, () => Object.keys(identity.identity.memberList.members).length === 1);
   const snapshots = openSnapshots({
     disk: opened.disk,

@@ -37,7 +37,6 @@ import { logsFlag } from '../agent/logs.ts';
 import { passScrapeConfig, scrapeConfigFlags } from '../agent/scrape-config.ts';
 import { serviceFlags } from '../agent/services.ts';
 import { watchFlag } from '../agent/watch.ts';
-import { parquetFlag, passParquet } from '../broker/parquet-flag.ts';
 import { passRemoteWrite, remoteWriteFlags } from '../broker/remote-write.ts';
 import { ownProgram } from './children.ts';
 import { ask, watchTrouble } from './up-figures.ts';
@@ -49,6 +48,7 @@ import { watchStart } from './up-waits.ts';
 export const upCommand: Command = {
   name: 'up',
   summary: SUMMARIES.up,
+  removedFlags: ['parquet'],
   flags: {
     // This flag has its own variable, because other commands read addresses from VEDETTE_BROKERS.
     brokers: {
@@ -61,7 +61,6 @@ export const upCommand: Command = {
     replicas: { value: 'N', default: '3', help: 'replicas per shard' },
     zones: { value: 'NAME,…', help: 'zone of each broker, in order; replicas are spread over the zones' },
     data: { value: 'DIR', default: './.vedette', help: 'data directory' },
-    parquet: parquetFlag,
     storage: storageFlag,
     redis: { help: 'start the installed redis-server or valkey-server, and copy the rows to it' },
     ...remoteWriteFlags,
@@ -114,7 +113,6 @@ async function runUp(values: Values): Promise<number> {
   const disk = createNodeDisk();
   const redis = values.switch('redis') ? await (await import('./up-redis.ts')).planRedis(values, data) : null;
   const plan = planOf(values, data, disk, redis);
-  passParquet(values);
   await passScrapeConfig(values);
   await passRemoteWrite(values);
   checkDistinct(plan);

@@ -83,7 +83,7 @@ function readShard(disk: Disk, data: string, shard: ShardId): OldShard {
   const listed = new FileListStore(disk, `${lists}/shard-${shard}`).read(() => {});
   const minute = listingOf('minute');
   const raw = listingOf('raw');
-  // A Parquet file with entries of these was written as a copy (`--parquet on`), and has the samples of both levels.
+  // A Parquet file with entries of these was written as a copy, and has the samples of both levels.
   const written = filesIn(
     [raw, minute].flatMap(({ level, blockNames }) =>
       [...blockNames, ...(listed?.[level] ?? [])].map((name) => name.replace(MARKER, '')),
