@@ -1,2 +1,2 @@
 export const RELEASES: ReadonlyMap<string, string>;
-export function builtRelease(name: string, options?: { hasAddon?: boolean }): Promise<string>;
+export function builtRelease(name: string): Promise<string>;

@@ -13,6 +13,7 @@ import { promisify } from 'node:util';
 import { THIS_VERSION } from './upgrade-processes.mjs';
 
 const CACHE = join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'vedette/releases');
+const ADDON = 'dist/native/vedette.node';
 
 const git = (...args) => spawnSync('git', args, { cwd: THIS_VERSION, encoding: 'utf8' });
 const run = (command, args, cwd) => promisify(execFile)(command, args, { cwd });
@@ -20,8 +21,7 @@ const remove = (path) => rmSync(path, { recursive: true, force: true, maxRetries
 
 /** The releases that tests and benchmarks build. The newest comes first. Only a whole hash can be fetched. */
 export const RELEASES = new Map([
-  ['0.6.0', '4395bb7af655ee464a97a9a43b1be9d860c9857b'],
-  ['0.5.0', 'c04ef971ed78580bc2e96d9aaaa611bbe5479e9e'],
+  ['0.7.0', 'd2f2df9a1d2336e7301325f9c86fd745c2eb1fad'],
   ['0.4.0', 'd9778d22bbab4c0c27f4dd5cf0344a8cfe5b75cd'],
 ]);
 
@@ -60,8 +60,16 @@ async function sharePackages(directory) {
   await run('npm', ['install', ...flags, '--prefix', directory], directory);
 }
 
+/** Compiling takes longer than all other steps. @returns false if the addon of this checkout has other sources, or is missing. */
+function shareAddon(commit, directory) {
+  const ours = join(THIS_VERSION, ADDON);
+  if (!existsSync(ours) || git('diff', '--quiet', commit, '--', 'native').status !== 0) return false;
+  cpSync(ours, join(directory, ADDON));
+  return true;
+}
+
 /** The tests open no page, so the pages are left out. */
-async function build(commit, directory, hasAddon) {
+async function build(commit, directory) {
   console.log(`building ${git('log', '-1', '--format=%h %s', commit).stdout.trim()}`);
   mkdirSync(CACHE, { recursive: true });
   // A build that was killed has left its draft.
@@ -74,7 +82,7 @@ async function build(commit, directory, hasAddon) {
   await sharePackages(draft);
   // Releases before 0.5.0 refuse this step.
   const services = existsSync(join(draft, 'scripts/services')) ? ['services'] : [];
-  const native = hasAddon ? ['native'] : [];
+  const native = shareAddon(commit, draft) ? [] : ['native'];
   await run(process.execPath, ['scripts/setup.mjs', 'generate', ...services, ...native, 'program'], draft);
   renameSync(draft, directory);
 }
@@ -95,15 +103,15 @@ async function lock(directory) {
 }
 
 /**
- * @param name a version, a tag or a commit. @param hasAddon false saves compiling the C++ code.
+ * @param name a version, a tag or a commit.
  * @returns the directory of its build, which other tests use, too.
  */
-export async function builtRelease(name, { hasAddon = true } = {}) {
+export async function builtRelease(name) {
   const commit = findCommit(RELEASES.get(name) ?? name);
-  const directory = join(CACHE, hasAddon ? commit : `${commit}-without-addon`);
+  const directory = join(CACHE, commit);
   const held = await lock(directory);
   try {
-    if (!existsSync(directory)) await build(commit, directory, hasAddon);
+    if (!existsSync(directory)) await build(commit, directory);
   } finally {
     held.close();
   }

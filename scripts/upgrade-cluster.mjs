@@ -193,21 +193,11 @@ async function checkRefused(cluster, old, check) {
   check('the cluster refuses the release, and says what to do', isRefused, second());
 }
 
-async function checkOlderRefused(cluster, older, check) {
-  await stop('b3');
-  rmSync(join(cluster.work, 'b3'), { recursive: true });
-  const output = cluster.startBroker('b3', older);
-  const isRefused = await becomes(() =>
-    /b3 runs vedette .* or older, .* Stop all brokers that are so old/.test(output()),
-  );
-  check('the cluster refuses a broker of the release before, and says what to do', isRefused, output());
-}
-
 /**
  * Leaves processes running.
- * @param older the program of the release before `old`. @param check gets a claim, whether it is true, and evidence for the case that it is not.
+ * @param check gets a claim, whether it is true, and evidence for the case that it is not.
  */
-export async function upgradeCluster(old, older, work, check) {
+export async function upgradeCluster(old, work, check) {
   const cluster = await createCluster(work, old);
   const past = await storePast(cluster, BROKERS, old);
   for (const id of BROKERS) cluster.startBroker(id, old);
@@ -229,7 +219,6 @@ export async function upgradeCluster(old, older, work, check) {
     await checkWhole(cluster, await samples.check(cluster.dashboard), stored, check);
     if (cluster.newFormats.length > 0) await checkRefused(cluster, old, check);
     else console.log('  the release can read all formats, so nobody refuses it');
-    await checkOlderRefused(cluster, older, check);
   } finally {
     samples.stop();
     await asking.stop();

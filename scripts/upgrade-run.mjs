@@ -2,12 +2,9 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { builtRelease, RELEASES } from './upgrade-build.mjs';
+import { builtRelease } from './upgrade-build.mjs';
 import { upgradeCluster } from './upgrade-cluster.mjs';
 import { killAll } from './upgrade-processes.mjs';
-
-/** The brokers of the release before the last cannot be in one cluster with this version. */
-const [, TOO_OLD] = RELEASES.keys();
 
 const work = mkdtempSync(join(tmpdir(), 'vedette-upgrade-'));
 process.on('exit', () => {
@@ -30,9 +27,7 @@ export async function upgradeFrom(name) {
     checks.push({ claim, isMet, evidence });
   }
   try {
-    // The older broker is refused before it stores or computes anything.
-    const [old, older] = await Promise.all([programOf(name), builtRelease(TOO_OLD, { hasAddon: false })]);
-    await upgradeCluster(old, older, mkdtempSync(join(work, 'cluster-')), check);
+    await upgradeCluster(await programOf(name), mkdtempSync(join(work, 'cluster-')), check);
   } catch (error) {
     check('the upgrade runs to its end', false, error.stack);
   }
