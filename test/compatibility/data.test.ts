@@ -4,12 +4,14 @@
 // in snapshots and in files, with their marks. Some series are imported, and the loss of some files is accepted. Each
 // kind of document is in the log and in a snapshot. Since 0.4.0, the files are blocks of both levels, with no copy in
 // Parquet or in the log, and `upgraded.tar.gz` is the directory of the release before, with converted blocks. Since 0.5.0,
-// `bucket.tar.gz` has the objects of a backup in a bucket, and `checker.tar.gz` an agent's unsent results of checks.
+// `bucket.tar.gz` has the objects of a backup in a bucket, and `checker.tar.gz` an agent's unsent results of checks. Since 0.7.0,
+// the data has deleted hosts, native histograms, senders of OTLP, and targets on the loopback.
 // level: slow
-// watchdog: 400s
+// watchdog: 500s
 import { strict as assert } from 'node:assert';
 import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { test } from 'uvu';
 import { tempDirectory } from '../support/temp.ts';
 import { HERE, type Program, RELEASES, run, THIS_CHECKOUT } from './program.ts';
@@ -19,8 +21,10 @@ import { assertRollups, assertSamples } from './stored/blocks.ts';
 import { BUCKET, serveBucket } from './stored/bucket.ts';
 import { causeDocumentsOf } from './stored/causes.ts';
 import { containerProblems, startEngine } from './stored/containers.ts';
+import { assertDeleted } from './stored/deleted.ts';
 import { onCallDocumentsOf } from './stored/on-call.ts';
 import { framesFrom } from './stored/rows.ts';
+import { assertTotalsGoOn, sendersOf } from './stored/senders.ts';
 import { pointsOf } from './stored/series.ts';
 import * as stage from './stored/stage.ts';
 import { teamDocumentsOf } from './stored/team.ts';
@@ -80,6 +84,10 @@ for (const [index, release] of RELEASES.entries()) {
     }
     if (contents.causes !== undefined) assertHas(await causeDocumentsOf(broker), contents.causes);
     if (contents.accepted !== undefined) assertHas(await acceptedDocumentsOf(broker), contents.accepted);
+    if (contents.senders !== undefined) {
+      assert.deepEqual(await sendersOf(broker), contents.senders);
+      await assertDeleted(broker);
+    }
     assert.match(await (await fetch(new URL('/metrics', broker.api))).text(), /^vedette_history_complete 1$/m);
     assert.deepEqual(hostsIn(documents), hostsIn(contents.documents));
     assert.equal(await stage.pathOfReceiver(broker), new URL(stage.RECEIVER).pathname);
@@ -102,6 +110,7 @@ for (const [index, release] of RELEASES.entries()) {
     const second = await stage.startBroker(program, data);
     try {
       await assertWhole(second);
+      if (contents.senders !== undefined) await assertTotalsGoOn(second);
       const counts = () => stage.samplesOf(second, 'db-1', `start=${NOW - stage.DAY}&end=${NOW + MINUTE}&fn=count`);
       const before = await counts();
       await report(second.grpc, framesFrom(NOW + 20_000, 1));
@@ -133,13 +142,17 @@ for (const [index, release] of RELEASES.entries()) {
     });
 
   async function assertAgentGoesOn(program: Program, broker: stage.Broker): Promise<void> {
-    const { queued, scraped, agent: remembered, containers } = contents;
+    const { queued, scraped, agent: remembered, containers, loopback } = contents;
     const directory = stage.unpack(file('agent.tar.gz'));
     if (remembered !== undefined) assert.equal(stage.countersIn(directory), remembered.counters);
     const agent = stage.startQueued(program, broker, directory, await startEngine());
     try {
       assert.deepEqual(rowsIn(await stage.sentRows(agent, broker, queued.query)), rowsIn(queued.samples));
       if (scraped !== undefined) assert.deepEqual(await stage.sentScrapes(agent, broker), scraped);
+      if (loopback !== undefined)
+        await agent.until('it has sent the scrapes of the loopback', async () =>
+          isDeepStrictEqual(await stage.loopbackScrapes(broker), loopback),
+        );
       if (remembered !== undefined)
         assert.deepEqual(await stage.rememberedServices(agent, broker), remembered.services);
       if (containers !== undefined) assert.deepEqual(await containerProblems(agent, broker), containers);

@@ -6,10 +6,15 @@
 import { strict as assert } from 'node:assert';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, renameSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
-import { join } from 'node:path';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
+import { parseHistoryFile } from '../../src/core/data/history/files.ts';
+import { prometheus } from '../../src/core/data/proto/proto.ts';
+import { PROTOBUF_TYPE } from '../../src/core/data/protocols/scrape/protobuf-page.ts';
+import { histogramOf } from '../support/native-histograms.ts';
+import { exposed, protobufPage } from '../support/protobuf-pages.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { HERE, json, type Program, releaseIn, RELEASES, request, run, start } from './program.ts';
 import { type Frame, report } from './report.ts';
@@ -18,9 +23,11 @@ import { assertRollups, assertSamples, DENSE, denseFrames, EXPIRED, MERGED, SING
 import { BUCKET, serveBucket } from './stored/bucket.ts';
 import { causeDocumentsOf, putCauseDocuments } from './stored/causes.ts';
 import { containerProblems, startEngine } from './stored/containers.ts';
+import { writeDeleted } from './stored/deleted.ts';
 import { fire, putDocuments, toldIn } from './stored/documents.ts';
 import { onCallDocumentsOf, putOnCallDocuments } from './stored/on-call.ts';
 import { CHANGING, changingFrom, framesFrom, HOSTS } from './stored/rows.ts';
+import { sendersOf, writeSenders } from './stored/senders.ts';
 import * as series from './stored/series.ts';
 import * as stage from './stored/stage.ts';
 import { failUnit, putTeamDocuments, teamDocumentsOf } from './stored/team.ts';
@@ -47,6 +54,8 @@ async function write(broker: stage.Broker, startMs: number): Promise<void> {
   }
   starts.push(startMs);
   await writeSeries(broker, series.seriesFrom(startMs));
+  await writeSenders(broker, startMs);
+  await writeDeleted(broker, startMs);
 }
 
 async function writeSeries({ origin }: stage.Broker, sent: readonly series.Sent[]): Promise<void> {
@@ -101,8 +110,12 @@ async function runAt(timeMs: number, act: (broker: stage.Broker) => Promise<void
   await broker.stop();
 }
 
-const awaitBlocks = (broker: stage.Broker, timeMs: number) =>
-  broker.until('the run before is in blocks', () => blocksOf('minute', timeMs).length === 2);
+/** The samples of a run are from before its time. A further block may have only the broker's rows about itself, which are later. */
+function awaitBlocks(broker: stage.Broker, timeMs: number): Promise<void> {
+  const hasSamples = (path: string) => (parseHistoryFile(basename(path))?.fromMs ?? timeMs) < timeMs;
+  return broker.until('the run before is in blocks', () => blocksOf('minute', timeMs).filter(hasSamples).length === 2);
+}
+
 const awaitExpiry = (broker: stage.Broker, timeMs: number) =>
   broker.until('old samples have expired', () => blocksOf('raw', timeMs).length === 0);
 
@@ -120,7 +133,10 @@ async function writePast(): Promise<void> {
     await awaitExpiry(broker, lostMs);
   });
   for (const timeMs of MERGED)
-    await runAt(timeMs, (broker) => writeSeries(broker, series.seriesFrom(timeMs - 10 * MINUTE)));
+    await runAt(timeMs, async (broker) => {
+      await writeSeries(broker, series.seriesFrom(timeMs - 10 * MINUTE));
+      await writeDeleted(broker, timeMs - 10 * MINUTE);
+    });
   for (const path of blocksOf('minute', lostMs)) rmSync(join(data, 'history', path));
   await runAt(SINGLE, async (broker) => {
     await json(`${broker.api}/cluster/accept-loss`, 'POST', { broker: 'b1' });
@@ -221,21 +237,30 @@ async function assertOnlyInBlocks(archive: string): Promise<void> {
 const hasQueuedRows = async (address: string) =>
   /^vedette_agent_queued_rows [5-9]/m.test(await (await request(`http://${address}/metrics`)).text());
 
-/** An agent samples its host, an exporter, a service and a container, and reaches no broker. */
+/** Answers as an exporter with a native histogram, and as nginx. */
+function answerScrape({ url, headers }: IncomingMessage, response: ServerResponse): void {
+  const text = `odd_labels{path="a,b=\\"c\\"\\\\"} 1.5\n# TYPE jobs_total counter\njobs_total 7
+# TYPE took histogram\ntook_bucket{le="+Inf"} 2\ntook_sum 4.25\ntook_count 2\n`;
+  const status = 'Active connections: 1\nserver accepts handled requests\n 2 2 3\nReading: 0 Writing: 1 Waiting: 0\n';
+  const metrics = [{ histogram: exposed(histogramOf([0.25, 4])) }];
+  const native = protobufPage({ name: 'took', type: prometheus.exposition.Type.HISTOGRAM, metrics });
+  if (headers.accept?.startsWith(PROTOBUF_TYPE)) response.setHeader('content-type', PROTOBUF_TYPE).end(native);
+  else response.setHeader('content-type', 'text/plain').end(url === '/status' ? status : text);
+}
+
+/** An agent samples its host, two exporters, a service and a container, and reaches no broker. */
 async function writeQueue(): Promise<void> {
   const base = await freePortBase(3);
   const address = (offset: number) => `127.0.0.1:${base + offset}`;
-  const page = 'odd_labels{path="a,b=\\"c\\"\\\\"} 1.5\n# TYPE jobs_total counter\njobs_total 7\n';
-  const status = 'Active connections: 1\nserver accepts handled requests\n 2 2 3\nReading: 0 Writing: 1 Waiting: 0\n';
-  const service = createServer(({ url }, response) => response.end(url === '/status' ? status : page)).listen(
-    base + 1,
-    '127.0.0.1',
-  );
+  const service = createServer(answerScrape).listen(base + 1, '127.0.0.1');
   await once(service, 'listening');
+  const config = join(work, 'prometheus.yml');
+  const job = { job_name: 'local', scrape_interval: '1s', static_configs: [{ targets: [address(1)] }] };
+  writeFileSync(config, JSON.stringify({ scrape_configs: [job] }));
   const agent = start(
     at(checkout, NOW - 20 * MINUTE, await startEngine()),
     ...['agent', '--host-id', 'queued', '--data', join(work, 'agent'), '--brokers', address(2), '--http', address(3)],
-    ...['--scrape', `app=http://${address(1)}/metrics`, '--scrape-interval', '1s'],
+    ...['--scrape', `app=http://${address(1)}/metrics`, '--scrape-interval', '1s', '--scrape-config', config],
     ...['--services', 'auto', '--service', `nginx.address=http://${address(1)}/status`],
     // The names of this machine's programs must get into no fixture.
     ...['--programs', 'off'],
@@ -298,6 +323,7 @@ const causes = await causeDocumentsOf(broker);
 const accepted = await acceptedDocumentsOf(broker);
 await stage.awaitImport(broker);
 await assertSamples(broker);
+const senders = await sendersOf(broker);
 const RAW = `start=${NOW - DAY}&end=${NOW - 1}`;
 const hourly = (fn: string) => `start=${NOW - 11 * DAY - 30 * MINUTE}&end=${NOW + 30 * MINUTE - 1}&step=1h&fn=${fn}`;
 const samples: stage.Contents['samples'] = {};
@@ -351,8 +377,11 @@ const resumedAgent = stage.startQueued(program, restored, unpacked, await startE
 const queued = { query, samples: await stage.sentRows(resumedAgent, restored, query) };
 const scraped = await stage.sentScrapes(resumedAgent, restored);
 assert.match(Object.keys(scraped).join(), /jobs_total/);
+assert.match(Object.values(scraped).join(), /buckets/);
 const agent = { counters, services: await stage.rememberedServices(resumedAgent, restored) };
 const containers = await containerProblems(resumedAgent, restored);
+const loopback = await stage.loopbackScrapes(restored);
+assert.match(Object.keys(loopback).join(), /127\.0\.0\.1/);
 await resumedAgent.stop();
 const resumedChecker = stage.startChecker(program, restored, stage.unpack(pack('checker')));
 const results = await stage.sentResults(resumedChecker, restored);
@@ -378,6 +407,8 @@ const contents: stage.Contents = {
   containers,
   causes,
   accepted,
+  senders,
+  loopback,
   results,
   recording,
   verdict: verdictFields,

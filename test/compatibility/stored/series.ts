@@ -15,6 +15,7 @@ const STALE_BYTES = Buffer.from('020000000000f07f', 'hex');
 export interface Sent {
   readonly labels: Readonly<Record<string, string>>;
   readonly samples: readonly { readonly timestamp: number; readonly value: number }[];
+  readonly histograms?: prometheus.INativeHistogram[];
 }
 
 /** Returns series with a gap, NaN, infinity and a stale marker. Two instances have different times. */
@@ -48,7 +49,8 @@ export const importedFrom = (startMs: number, instance: string): Sent[] =>
     .map(({ labels, samples }) => ({ labels: { ...labels, instance, job: 'imported' }, samples }));
 
 export function bodyOf(series: readonly Sent[]): Uint8Array {
-  const timeseries = series.map(({ labels, samples }) => ({
+  const timeseries = series.map(({ labels, samples, histograms = [] }) => ({
+    histograms,
     labels: Object.entries(labels).map(([name, value]) => ({ name, value })),
     samples: [...samples],
   }));
@@ -73,13 +75,24 @@ export type Points = Record<string, string>;
 
 const nameOf = (labels: object): string => JSON.stringify(Object.entries(labels).sort());
 
+/** The last digit of a bucket's bound depends on the version of Node.js, so bounds are rounded. */
+const histogramText = (histogram: object): string =>
+  JSON.stringify(histogram).replace(/-?\d+\.\d{13,}(?=")/g, (bound) => Number(bound).toPrecision(12));
+
 /** @param path a query whose answer is a matrix, such as `query?query=up[1h]`. */
 export async function pointsOf(origin: string, path: string, zeroMs: number): Promise<Points> {
-  type Matrix = { data: { result: { metric: object; values: [number, string][] }[] }; warnings?: string[] };
+  type Point = [seconds: number, value: string | object];
+  type Matrix = { data: { result: { metric: object; values?: Point[]; histograms?: Point[] }[] }; warnings?: string[] };
   const { data, warnings = [] } = await json<Matrix>(`${origin}/prometheus/api/v1/${path}`);
   assert.deepEqual(warnings, []);
-  const text = ([seconds, value]: [number, string]) => `${Math.round(seconds * 1000) - zeroMs} ${value}`;
-  return Object.fromEntries(data.result.map(({ metric, values }) => [nameOf(metric), values.map(text).join()]));
+  const text = ([seconds, value]: Point) =>
+    `${Math.round(seconds * 1000) - zeroMs} ${typeof value === 'string' ? value : histogramText(value)}`;
+  return Object.fromEntries(
+    data.result.map(({ metric, values = [], histograms = [] }) => [
+      nameOf(metric),
+      [...values, ...histograms].map(text).join(),
+    ]),
+  );
 }
 
 /** What a range of PromQL must return after these writes: the later of two values for one time, and no stale marker. */

@@ -201,8 +201,8 @@ export async function requestsOfChecks(checker: Server, count: number): Promise<
 }
 
 export async function sqlRows(program: Program, data: string): Promise<unknown[]> {
-  // blocks.ts compares the dense hosts.
-  const own = "where host not like 'vedette/%' and host not like 'dense%'";
+  // blocks.ts compares the dense hosts, and deleted.ts the deleted ones.
+  const own = "where host not like 'vedette/%' and host not like 'dense%' and host not like 'deleted-%'";
   const query = `select 'samples' as "table", host, metric, labels, unit, kind, count(*) as count, sum(value) as sum from samples ${own} group by all
     union all select 'minutes', host, metric, labels, unit, kind, sum(count), sum(sum) from minutes ${own} group by all order by all`;
   const lines = (await run(program, 'sql', query, '--data', data, '--json')).trim().split('\n');
@@ -244,10 +244,14 @@ export interface Contents {
   readonly containers?: string[];
   /** Releases before 0.5.0 lack this and the next, and the backup in a bucket. */
   readonly causes?: Item;
-  /** Releases before 0.6.0 lack this. */
-  readonly accepted?: Item;
   /** The results of checks that an agent has queued. */
   readonly results?: Points;
+  /** Releases before 0.6.0 lack this. */
+  readonly accepted?: Item;
+  /** The answers of PromQL about senders.ts. Releases before 0.7.0 lack this and the next, and the hosts of deleted.ts. */
+  readonly senders?: Record<string, Points>;
+  /** The scrapes that an agent has queued for a target of its prometheus.yml on the loopback. */
+  readonly loopback?: Points;
   readonly recording: Item;
   /** The fields of `vedette scenario run --json`. */
   readonly verdict: string[];
@@ -293,6 +297,9 @@ async function sentSeries(agent: Server, { origin }: Broker, selector: string): 
 
 export const sentScrapes = (agent: Server, broker: Broker) =>
   sentSeries(agent, broker, '{instance="queued",job="app"}');
+/** The agent no longer scrapes this target, so no new sample shows that all have arrived. */
+export const loopbackScrapes = ({ origin }: Broker) =>
+  pointsOf(origin, `query?query={job="local"}[1h]&time=${(NOW - 1) / 1000}`, NOW);
 export const sentResults = (checker: Server, broker: Broker) =>
   sentSeries(checker, broker, 'check_up{instance="prober"}');
 

@@ -68,6 +68,12 @@ function queriesOf({ ApiError, isTransient }: Entry, client: Client): Calls {
     'topK()': () => client.topK({ ...SELECTION, ...RANKING, ...range }),
     'promql()': () => client.promql(PROMQL, { time: Date.now() }),
     'promqlRange()': () => client.promqlRange(PROMQL, { ...range, step: '1s' }),
+    'watchTransitions()': () =>
+      firstValueFrom(
+        client
+          .watchTransitions({ machines: ['broker-1/broker'], backfillMs: 600_000, onProblem() {} })
+          .pipe(timeout(30_000)),
+      ),
     'request()': () => client.request('GET /api/v1/hosts/{id}', { params: { id: HOST } }),
     ApiError: () =>
       client.request('GET /api/v1/topk', { query: { metric: METRIC, k: -1 } }).catch((error: unknown) => {

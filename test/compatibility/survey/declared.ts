@@ -14,10 +14,7 @@ const INTERNAL = ['engine-relay', 'count-logs', 'read-disks'];
 const LISTED = /^ {2}(?!vedette |sudo )([a-z][a-z-]*) /gm;
 
 export async function surveyCommands(shell: Shell, names: Names): Promise<void> {
-  // Up to release 0.7.0, --help showed everything.
-  const [probe] = await shell.runAll([['--help-all']]);
-  const help = probe?.code === 0 ? '--help-all' : '--help';
-  const calls = [[help], ['--version'], ...INTERNAL.map((name) => [name, '--help'])];
+  const calls = [['--help-all'], ['--version'], ...INTERNAL.map((name) => [name, '--help'])];
   const [overview, version, ...internal] = await shell.runAll(calls);
   if (version?.code === 0) names.add('vedette', ['--version']);
   const commands = [
@@ -30,7 +27,7 @@ export async function surveyCommands(shell: Shell, names: Names): Promise<void> 
     ...['agent', 'broker', 'dashboard', 'server', 'backup'].map((word) => `install ${word}`),
     ...['check', 'import', 'serve', 'compare', 'mend'].map((word) => `prometheus ${word}`),
   ];
-  const helps = await shell.runAll(all.map((command) => [...command.split(' '), help]));
+  const helps = await shell.runAll(all.map((command) => [...command.split(' '), '--help-all']));
   helps.forEach(({ stdout }, at) => {
     const words = matches(stdout, /^(?:Usage:| {6}) vedette \S+ (.*)\[flags\]$/gm).join('|');
     const flags = [...stdout.matchAll(/^ {2}(--[a-z-]+)( \S)?.*?( \(required\))?$/gm)];

@@ -62,6 +62,9 @@ export class Names {
     // Only a busy machine gives this field.
     for (const subject of ['websocket topk', 'websocket alerts'])
       this.#subjects.get(subject)?.delete('incompleteReason: string');
+    // Only a slow survey sees these.
+    for (const names of this.#subjects.values())
+      for (const name of ['forgottenUntil: number', 'alerts[].ruleNow.each: string']) names.delete(name);
     for (const [subject, names] of this.#subjects)
       for (const [, field] of BY_CHANCE.filter(
         ([subjects]) => subjects.test(subject) && !subject.startsWith('declared'),

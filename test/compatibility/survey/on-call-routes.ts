@@ -73,6 +73,7 @@ export async function surveyUpkeep(call: Call, own: string): Promise<void> {
   await call('GET /api/v1/upkeep');
   await call('DELETE /api/v1/upkeep/backups/{id=broker-1}');
   await call('DELETE /api/v1/upkeep/dashboards');
+  await call('DELETE /api/v1/upkeep/message-hold');
 }
 
 export async function surveyLogs(call: Call): Promise<void> {

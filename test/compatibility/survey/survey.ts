@@ -303,6 +303,7 @@ async function clientCommands(work: string, broker: string): Promise<Commands> {
     query: [HOST, METRIC, '--since', '1m'],
     top: [METRIC],
     machines: [],
+    statechart: [],
     'machines broker-1/broker': [],
     'alerts list': [],
     'alerts rules': [],

@@ -3,7 +3,7 @@
 name: containers crash, hang and fill up
 cluster: { brokers: 1, shards: 1, replicas: 1 }
 workload: { hosts: 2, metrics: 1, every: 10s }
-for: 190s
+for: 16m
 steps:
   - at: 1s
     fault: metric

@@ -3,7 +3,7 @@
 name: five hosts have a problem each
 cluster: { brokers: 1, shards: 1, replicas: 1 }
 workload: { hosts: 5, metrics: 1, every: 5s }
-for: 150s
+for: 16m
 steps:
   - { at: 1s, fault: metric, target: "agent:host-1", metric: system.cpu.utilization, value: 0.95 }
   - { at: 1s, fault: metric, target: "agent:host-2", metric: system.memory.utilization, value: 0.97 }

@@ -59,8 +59,8 @@ steps:
     target: "agent:host-1"
     metric: "system.network.bond.ports{network.interface.name=bond0,system.network.bond.port.state=down}"
     value: 1
-  - { at: 1s, fault: metric, target: "agent:host-1", metric: "system.network.conntrack.utilization", value: 0.8 }
-  - { at: 1s, fault: metric, target: "agent:host-1", metric: "system.file_handle.utilization", value: 0.8 }
+  - { at: 1s, fault: metric, target: "agent:host-1", metric: "system.network.conntrack.utilization", value: 1 }
+  - { at: 1s, fault: metric, target: "agent:host-1", metric: "system.file_handle.utilization", value: 1 }
   - { at: 1s, fault: metric, target: "agent:host-1", metric: "node_textfile_scrape_error", value: 1 }
   - { at: 1s, fault: metric, target: "agent:host-1", metric: "vedette_scrape_config_error{error=unreadable}", value: 1 }
   - { at: 1s, fault: metric, target: "agent:host-1", metric: "vedette.agent.dropping{reason=full}", value: 1 }

@@ -20,7 +20,7 @@ steps:
     }
   - { at: 1s, fault: metric, target: "agent:host-2", metric: mysql_global_status_wsrep_ready, value: 0 }
   - { at: 1s, fault: metric, target: "agent:host-2", metric: mysql_global_variables_wsrep_on, value: 1 }
-  - { at: 1s, fault: metric, target: "agent:host-3", metric: mysql_global_status_threads_connected, value: 90 }
+  - { at: 1s, fault: metric, target: "agent:host-3", metric: mysql_global_status_threads_connected, value: 98 }
   - { at: 1s, fault: metric, target: "agent:host-3", metric: mysql_global_variables_max_connections, value: 100 }
   - { at: 1s, fault: metric, target: "agent:host-3", metric: mysql_global_status_open_files, value: 900 }
   - { at: 1s, fault: metric, target: "agent:host-3", metric: mysql_global_status_innodb_num_open_files, value: 10 }

@@ -8,7 +8,7 @@ steps:
   - { at: 1s, fault: metric, target: "agent:host-1", metric: pg_up, value: 0 }
   - { at: 1s, fault: metric, target: "agent:host-1", metric: redis_up, value: 0 }
   - { at: 1s, fault: metric, target: "agent:host-1", metric: nginx_up, value: 0 }
-  - { at: 1s, fault: metric, target: "agent:host-2", metric: pg_stat_database_numbackends, value: 95 }
+  - { at: 1s, fault: metric, target: "agent:host-2", metric: pg_stat_database_numbackends, value: 98 }
   - { at: 1s, fault: metric, target: "agent:host-2", metric: pg_settings_max_connections, value: 100 }
   - { at: 1s, fault: metric, target: "agent:host-2", metric: "pg_replication_slots_active{slot_name=db2}", value: 0 }
   - { at: 1s, fault: metric, target: "agent:host-2", metric: pg_replication_lag_seconds, value: 900 }
@@ -20,7 +20,7 @@ steps:
       metric: pg_database_wraparound_age_datfrozenxid_seconds,
       value: 1500000000,
     }
-  - { at: 1s, fault: metric, target: "agent:host-2", metric: redis_connected_clients, value: 9500 }
+  - { at: 1s, fault: metric, target: "agent:host-2", metric: redis_connected_clients, value: 9800 }
   - { at: 1s, fault: metric, target: "agent:host-2", metric: redis_config_maxclients, value: 10000 }
   - { at: 1s, fault: metric, target: "agent:host-2", metric: redis_memory_used_bytes, value: 990000000 }
   - { at: 1s, fault: metric, target: "agent:host-2", metric: redis_memory_max_bytes, value: 1000000000 }

@@ -3,7 +3,7 @@
 name: the whole cluster loses power
 for: 20s
 steps:
-  - { at: 7s, fault: crash, target: [broker-1, broker-2, broker-3], for: 2s, as: the-power-loss }
+  - { at: 7s, fault: power-off, target: [broker-1, broker-2, broker-3], for: 2s, as: the-power-loss }
 expect:
   - { nothing-lost: true }
   - { linearizable: true }
