@@ -1,5 +1,6 @@
 // A fake shard with an endless log. Each entry has the next second of some hosts. The first row is sampled from this machine; each later row
 // differs a little from the one before.
+import { NO_DELETIONS } from '../../src/core/data/model/deletions.ts';
 import { BehaviorSubject, NEVER, Subject } from 'rxjs';
 import type { RaftGroup, RaftStatus } from '../../src/actors/cluster/raft/raft-group.ts';
 import { createProcCollector } from '../../src/actors/agent/proc-collector.ts';
@@ -119,6 +120,7 @@ export function createEndlessShard(
     release: () => {},
     load: () => 0,
     findSchema: () => undefined,
+    deletions: () => NO_DELETIONS,
     hideDeleted: (entry) => entry,
     stampMs: 0,
     markTime() {},

@@ -94,7 +94,7 @@ const queryFor = (request: Partial<ReduceRequest> & { fn: ReduceRequest['fn'] })
     ...request,
   },
   beforeMs: Math.ceil((START + 2 * HOUR) / 60_000) * 60_000,
-  hosts: HOSTS.map((host) => ({ host: host as HostId, labels: { rack: host === 'a' ? '1' : '2' }, sinceMs: 0 })),
+  hosts: HOSTS.map((host) => ({ host: host as HostId, labels: { rack: host === 'a' ? '1' : '2' } })),
   recent: [],
   next: [],
 });
@@ -119,7 +119,7 @@ const selecting = ({ matchers = [], ...query }: Asked = {}) => ({
   endMs: START + HOUR,
   recent: [],
   seriesMax: 1_000,
-  hosts: HOSTS.map((host) => ({ host: host as HostId, sinceMs: 0 })),
+  hosts: HOSTS.map((host) => ({ host: host as HostId })),
   ...query,
 });
 
@@ -228,7 +228,7 @@ async function listsOnlyItsRange({ store }: { store: HistoryStore }) {
   for (let round = 0; round < 2; round++) {
     assert.is(await jobs({}), 'early,late,node,of-b');
     assert.is(await jobs({ startMs: START + 50_000, endMs: START + 350_000 }), 'late,node,of-b');
-    assert.is(await jobs({ hosts: [{ host: 'a' as HostId, sinceMs: 0 }] }), 'early,late,node');
+    assert.is(await jobs({ hosts: [{ host: 'a' as HostId }] }), 'early,late,node');
   }
 }
 
@@ -516,8 +516,7 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
         ['a system.cpu.time 0=0.25'],
       ],
       [{ startMs: START + 15_000, endMs: START + 30_000 }, ['a up 15=0 30=1', 'c new 30=7']],
-      // Earlier samples are those of a host that was deleted.
-      [{ hosts: [{ host: 'a' as HostId, sinceMs: START + 15_000 }] }, ['a up 15=0 30=1']],
+      [{ hosts: [{ host: 'a' as HostId }], startMs: START + 15_000 }, ['a up 15=0 30=1']],
       [{ matchers: [{ label: 'a_b', op: '=', value: '1;2' }] }, ['c up 5=5']],
       [{ matchers: [named('none')] }, []],
       [{ seriesMax: 5 }, ['too many series']],

@@ -221,5 +221,14 @@ export function rowStoreContract(name: string, setUp: () => Promise<RowStoreUnde
     );
   });
 
+  test('a write can first remove all rows and fields of a host, and leaves other hosts alone', async ({ world }) => {
+    const store = promisified(world.store);
+    await store.write(1, { ...hostWrite(A, null, 1, now - 2, now - 1), fields: ['series', '{}'] });
+    await store.write(1, hostWrite(B, null, 1, now - 1));
+    assert.equal(await store.write(1, { ...hostWrite(A, 1, 2, now), isAnew: true }, hostWrite(B, 1, 2, now)), []);
+    assert.equal([await store.seconds(A, 0, now, 9), await store.seconds(B, 0, now, 9)], [[now], [now - 1, now]]);
+    assert.equal([await store.readSecond(A, now - 1), (await store.host(A))?.['series']], [null, undefined]);
+  });
+
   return test;
 }

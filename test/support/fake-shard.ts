@@ -1,4 +1,5 @@
 // A fake replica of a shard, for tests of code that reads its log. The test writes the log, and decides how far the replica has applied it.
+import { NO_DELETIONS } from '../../src/core/data/model/deletions.ts';
 import { NEVER, Subject } from 'rxjs';
 import type { RaftGroup, RaftStatus } from '../../src/actors/cluster/raft/raft-group.ts';
 import { LogContents } from '../../src/actors/cluster/shard/log-contents.ts';
@@ -173,6 +174,7 @@ export function createFakeReplica({ log, clock, members }: FakeReplicaOptions): 
     },
     release: () => {},
     findSchema: () => undefined,
+    deletions: () => NO_DELETIONS,
     hideDeleted: (entry) => entry,
     stampMs: 0,
     markTime() {},

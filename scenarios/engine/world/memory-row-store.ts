@@ -58,12 +58,14 @@ export function createMemoryRowStore(clock: Clock, ttlMs: Millis): MemoryRowStor
   };
 
   /** Returns false if the write is refused. */
-  function take({ cluster, term }: Writer, { host, before, after, lastSeen, rows, fields }: HostWrite): boolean {
+  function take({ cluster, term }: Writer, write: HostWrite): boolean {
+    const { host, before, after, lastSeen, isAnew, rows, fields } = write;
     if (otherCluster(cluster, host) !== '') return false;
     if (content.get(host)?.cluster !== cluster) content.delete(host);
     const stored = content.get(host);
     if ((stored?.position.index ?? null) !== before || (stored?.position.term ?? 0) > term) return false;
-    const kept = new Map([...(stored?.rows ?? [])].filter(([second]) => second > oldest()));
+    const base = isAnew === true ? undefined : stored;
+    const kept = new Map([...(base?.rows ?? [])].filter(([second]) => second > oldest()));
     for (const { second, data } of rows) {
       if (data.length === 0) kept.delete(second);
       else if (second > oldest()) kept.set(second, data.toString());
@@ -72,7 +74,7 @@ export function createMemoryRowStore(clock: Clock, ttlMs: Millis): MemoryRowStor
       fields.flatMap((name, at) => (at % 2 === 0 ? [[name, fields[at + 1] ?? ''] as const] : [])),
     );
     const all = {
-      ...stored?.fields,
+      ...base?.fields,
       ...newFields,
       cluster,
       term: `${term}`,

@@ -6,10 +6,13 @@ import {
   type ExportJob,
   exportedIn,
   exportFile,
+  exportFolder,
   type ExportPorts,
   jobsOf,
 } from '../../actors/storage/history/parquet/export-files.ts';
 import { createParquetEngine } from '../../actors/storage/history/parquet/parquet-engine.ts';
+import { removeDeleted } from '../../actors/storage/history/parquet/remove-deleted.ts';
+import { HISTORY_LEVELS } from '../../actors/storage/history/history-store.ts';
 import type { Disk } from '../../actors/base/stores/disk/disk.ts';
 import { readIdentity } from '../../actors/base/stores/identity.ts';
 import { createNodeDisk } from '../../actors/base/stores/disk/node-disk.ts';
@@ -27,7 +30,8 @@ import { printAnswer } from '../common/print/output.ts';
 export const exportCommand: Command = {
   name: 'export',
   summary: SUMMARIES.export,
-  details: 'Run it again to add what is new. What has expired at the broker stays in DIR.',
+  details:
+    'Run it again to add what is new. What has expired at the broker stays in DIR. The rows of hosts that were deleted meanwhile are taken out.',
   words: 'DIR',
   flags: {
     ...historyFlags,
@@ -41,6 +45,8 @@ interface Report {
   bytes: number;
   /** The files of the broker whose rows were in the directory before. */
   skipped: number;
+  /** The earlier files that were written again without the rows of deleted hosts. */
+  cleaned: number;
   /** The paths of damaged and lost files. */
   readonly damaged: string[];
 }
@@ -54,7 +60,7 @@ async function runExport(values: Values): Promise<number> {
   for (const data of history.directories) checkApart(data, target);
   const lock = disk.lock(join(target, '.lock'));
   const progress = openProgress();
-  const report: Report = { written: 0, bytes: 0, skipped: 0, damaged: [] };
+  const report: Report = { written: 0, bytes: 0, skipped: 0, cleaned: 0, damaged: [] };
   try {
     claim(disk, history.directories[0], target);
     const ports = { disk, engine: createParquetEngine(temporaryDirectory('export')) };
@@ -63,7 +69,8 @@ async function runExport(values: Values): Promise<number> {
     progress.end();
     lock.release();
   }
-  const { written, skipped, damaged } = report;
+  const { written, skipped, cleaned, damaged } = report;
+  if (cleaned > 0) hint(`took the rows of deleted hosts out of ${cleaned} earlier ${cleaned === 1 ? 'file' : 'files'}`);
   for (const path of damaged) hint(`${path} is damaged or lost, so rows of its time were not exported`);
   if (written + skipped + damaged.length === 0) hint(NO_FILES);
   const text = `wrote ${written} ${written === 1 ? 'file' : 'files'} to ${printable(target)}, and skipped ${skipped} that it had\n`;
@@ -86,6 +93,9 @@ async function exportAll(
   for (let round = 0, hasChanged = true; hasChanged; round++) {
     hasChanged = false;
     const shards = history.list();
+    for (const { shard, deletions } of shards)
+      for (const level of HISTORY_LEVELS)
+        report.cleaned += await removeDeleted(ports, exportFolder(target, level, shard), deletions, damaged);
     const exported = new Map<string, readonly HistoryFile[]>();
     const isDone = (job: ExportJob) =>
       covers(

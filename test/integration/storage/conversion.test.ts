@@ -36,7 +36,7 @@ import { until } from '../../support/until.ts';
 const test = suite('conversion');
 const START = Date.UTC(2026, 11, 10, 6);
 const hour = (hours: number) => START + hours * HOUR_MS;
-const HOSTS = ['agent', 'exporter'].map((host) => ({ host: host as HostId, labels: {}, sinceMs: 0 }));
+const HOSTS = ['agent', 'exporter'].map((host) => ({ host: host as HostId, labels: {} }));
 const gauge = (metric: string) => ({ metric, labels: {}, unit: '', kind: 'gauge' }) as const;
 
 const engine = engineHere();

@@ -3,6 +3,8 @@
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { HostId } from '../../../src/core/base/ids.ts';
+import type { Deletions } from '../../../src/core/data/model/deletions.ts';
 import { HOUR_MS } from '../../../src/core/base/text/units.ts';
 import { countParquet, filesBelow, openHistory, PART, START, storeParts } from '../../support/filled-history.ts';
 import { convert, migrate, turnIntoParquet } from '../../support/old-parquet.ts';
@@ -63,6 +65,38 @@ test('has no row twice after a merge, and keeps what has expired at the broker',
   for (const target of [late, last]) assert.is((await runExport(data, target)).code, 0);
   assert.equal(await countParquet(late), [3 * PART.dense + 8 * PART.lasting, 8 * PART.samples]);
   assert.equal(await countParquet(last), [8 * PART.lasting, 8 * PART.samples]);
+});
+
+test('leaves out what was deleted, takes it out of an earlier export, and agrees with sql', async () => {
+  const data = tempDirectory('export-data');
+  const [early, late] = ['early', 'late'].map((name) => tempDirectory(name)) as [string, string];
+  const store = openHistory(data);
+  await storeParts(store, 1, 3);
+  await runExport(data, early);
+  async function assertSamples(samples: number, ...targets: string[]): Promise<void> {
+    store.progress(0).noteDeletions();
+    await store.tidy(START);
+    for (const target of targets) {
+      await runExport(data, target);
+      assert.equal(await countParquet(target), both(samples), target);
+    }
+    const query = 'select (select count(*) from samples) as a, (select sum(count) from minutes) as b';
+    const { closed, output } = startVedette('sql', '--data', data, '--json', query);
+    await closed;
+    assert.match(output(), `{"a":${samples},"b":${samples}}`);
+  }
+
+  let deletions: Deletions = new Map([['agent' as HostId, [{ index: 4 }]]]);
+  store.follow(() => ({ deletions: () => deletions, appliedIndex: 9 }));
+  await storeParts(store, 4);
+  await assertSamples(PART.dense + 4 * PART.lasting, early, late);
+  await storeParts(store, 5, 8);
+  await assertSamples(5 * PART.dense + 8 * PART.lasting, early);
+  assert.is(store.files(0, 'raw').length, 1);
+
+  // As release 0.7.0 has recorded it. The time is within a chunk.
+  deletions = new Map([['exporter' as HostId, [{ index: 9, beforeMs: START + 2 * PART.ms }]]]);
+  await assertSamples(5 * PART.dense + 6 * PART.lasting, tempDirectory('last'));
 });
 
 test('names damaged and lost files, exports the others, and the rest when they are back', async () => {

@@ -78,7 +78,7 @@ const queryFor = (fn: string, stepMs: number | null = null): HistoryReduce => ({
   beforeMs: START + 100 * HOUR,
   recent: [],
   next: [],
-  hosts: [{ host: 'a' as HostId, labels: {}, sinceMs: 0 }],
+  hosts: [{ host: 'a' as HostId, labels: {} }],
   request: {
     fn: parseFunction(fn),
     metrics: ['load'],
@@ -363,7 +363,7 @@ test('stale markers go with their file to another broker and into a backup, and 
     await store.store(0, { first: hour + 1, last: hour + 1 }, async () => chunks.shift() ?? null);
   }
   async function valuesIn(one: HistoryStore) {
-    const query = { hosts: [{ host: 'a' as HostId, sinceMs: 0 }], startMs: START, endMs: START + 3 * HOUR };
+    const query = { hosts: [{ host: 'a' as HostId }], startMs: START, endMs: START + 3 * HOUR };
     const { series, missingThroughMs } = await samplesIn(one, query);
     return [series[0]?.values, series[0]?.ends.map((time) => time - START), missingThroughMs];
   }

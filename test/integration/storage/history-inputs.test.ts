@@ -49,7 +49,7 @@ async function reduce(store: HistoryStore, fn: string, by: string[], metrics = [
     ...{ fn: parseFunction(fn), metrics, hosts: [], labels: {}, by, top: null },
     ...{ startMs: START, endMs: START + 3 * HOUR, stepMs },
   };
-  const hosts = [{ host, labels: {}, sinceMs: 0 }];
+  const hosts = [{ host, labels: {} }];
   return finish(
     merge(request, [await store.reduce({ shards: [0], beforeMs: END, recent: [], next: [], hosts, request }, noPause)]),
   ).groups;

@@ -45,7 +45,7 @@ async function open(hours: number): Promise<HistoryStore> {
 }
 
 const hour = (hours: number) => START + hours * HOUR_MS;
-const hostsOf = (hosts: readonly string[], sinceMs = 0) => hosts.map((host) => ({ host: host as HostId, sinceMs }));
+const hostsOf = (hosts: readonly string[]) => hosts.map((host) => ({ host: host as HostId }));
 
 async function checkSamples(
   store: HistoryStore,
@@ -53,11 +53,10 @@ async function checkSamples(
   hosts: readonly string[],
   startMs: number,
   endMs: number,
-  sinceMs = 0,
 ) {
   const selector = selecting([{ label: '__name__', op: '=', value: `m${metric}` }]);
-  const found = await samplesIn(store, { hosts: hostsOf(hosts, sinceMs), selector, startMs, endMs });
-  const first = Math.ceil(Math.max(startMs, sinceMs) / EVERY_MS) * EVERY_MS;
+  const found = await samplesIn(store, { hosts: hostsOf(hosts), selector, startMs, endMs });
+  const first = Math.ceil(startMs / EVERY_MS) * EVERY_MS;
   const times = Array.from({ length: Math.floor((endMs - first) / EVERY_MS) + 1 }, (_, at) => first + at * EVERY_MS);
   const series = hosts.map((host) => ({
     host,
@@ -98,7 +97,7 @@ async function checkLists(list: Awaited<ReturnType<typeof openPods>>): Promise<v
   assert.equal(await list('instance', 0.2, 0.4), '');
   assert.equal(await list('b_pod', 0.7, 1.6), 'y1 z0');
   assert.equal(await list(null, 0, 0.3), '__name__ a_pod instance');
-  assert.equal(await list('b_pod', 0, 2, { hosts: hostsOf(['b'], hour(1)) }), 'y1 z1');
+  assert.equal(await list('b_pod', 0, 2, { hosts: hostsOf(['a']) }), '');
 }
 
 for (const [room, changed] of Object.entries({
@@ -112,8 +111,6 @@ for (const [room, changed] of Object.entries({
       await checkSamples(store, metric, HOSTS, hour(0.1) + 1, hour(1.5));
       await checkSamples(store, metric, ['b'], hour(0.8), hour(7) - 1);
     }
-    // A host that was deleted and has come back.
-    await checkSamples(store, 0, ['b'], hour(0), hour(1.9), hour(1.2) + 1);
     await storeHour(store, 7);
     await checkSamples(store, 0, HOSTS, hour(0), hour(8) - 1);
     await store.tidy(hour(9));

@@ -22,7 +22,7 @@ import { until } from '../../support/until.ts';
 const test = suite('small damage');
 const RANGE = { startMs: START, endMs: START + 2 * HOUR_MS };
 const BOTH = ['agent', 'exporter'];
-const hostsOf = (names: readonly string[]) => names.map((host) => ({ host: host as HostId, labels: {}, sinceMs: 0 }));
+const hostsOf = (names: readonly string[]) => names.map((host) => ({ host: host as HostId, labels: {} }));
 
 /** Counts in rollups, where a sample that is in two files counts twice. */
 async function count(store: HistoryStore, hosts = BOTH): Promise<[number, 'complete' | 'incomplete']> {

@@ -19,7 +19,7 @@ import { startVedette } from '../../support/vedette-process.ts';
 
 type Sent = readonly (readonly [host: string, second: number, value: number])[];
 
-const HOSTS = ['dense', 'sparse'].map((host) => ({ host: host as HostId, labels: {}, sinceMs: 0 }));
+const HOSTS = ['dense', 'sparse'].map((host) => ({ host: host as HostId, labels: {} }));
 const RANGE = { startMs: START, endMs: START + HOUR_MS - 1 };
 const retention = { ...FOREVER, rawMs: 4 * HOUR_MS };
 

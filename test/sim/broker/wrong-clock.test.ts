@@ -29,7 +29,7 @@ Object.assign(limits.history, { tidyMs: 500 });
 Object.assign(limits.clock, { saveMs: 500 });
 Object.assign(limits.shard, { forgetEvery: 4 });
 
-async function start(options: Partial<WorldOptions> = {}): Promise<World> {
+async function start(options: Partial<WorldOptions> = {}, holdsFormats = false): Promise<World> {
   const brokers = options.brokers ?? 1;
   const history = { history: true, retentionMs: 7 * DAY_MS };
   const cluster = createWorld({
@@ -41,7 +41,7 @@ async function start(options: Partial<WorldOptions> = {}): Promise<World> {
     ...history,
     ...options,
   });
-  for (const id of cluster.ids) cluster.start(id);
+  for (const id of cluster.ids) cluster.start(id, { holdsFormats });
   await cluster.until('all are ready', allReady(cluster));
   await cluster.advance(500);
   return cluster;
@@ -260,8 +260,8 @@ test('a true row replaces the one that a clock gave its time before it was set b
   assert.equal([...(read?.columns[0]?.values ?? [])], [2, 2]);
 });
 
-test('all replicas forget a deleted host at the same entry, whatever their clocks say', async () => {
-  const cluster = await start({ brokers: 3 });
+test('in the format of 0.7.0, all replicas forget a deleted host at the same entry, whatever their clocks say', async () => {
+  const cluster = await start({ brokers: 3 }, true);
   const leader = leaderOf(cluster);
   const states = () =>
     cluster.ids.map(

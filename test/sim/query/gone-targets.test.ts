@@ -27,7 +27,7 @@ const SERIES = ['up', 'jobs_total'].map((metric) => ({
   kind: 'gauge' as const,
 }));
 
-async function started(options: Partial<WorldOptions> = {}): Promise<World> {
+async function started(options: Partial<WorldOptions> = {}, holdsFormats = false): Promise<World> {
   const world = createWorld({
     brokers: 1,
     shards: 1,
@@ -37,7 +37,7 @@ async function started(options: Partial<WorldOptions> = {}): Promise<World> {
     heartbeatMs: 500,
     ...options,
   });
-  world.start(ONE);
+  world.start(ONE, { holdsFormats });
   await world.until('it is ready', allReady(world));
   await world.advance(2_000);
   return world;
@@ -132,8 +132,10 @@ test('every kind of query finds a target that is gone, also after a restart and 
 });
 
 test('a host that was deleted and forgotten before the first record was dropped stays deleted', async () => {
-  const world = await started();
+  // Only the format of 0.7.0 forgets it.
+  const world = await started({}, true);
   await runPods(world, ['old']);
+  await passHours(world, 1);
   assert.is((await deleteHost(world, 'old')).status, 200);
   await passHours(world, 30);
   while (shardOf(world).hosts.has('old' as HostId)) await write(world, 'busy', world.clock.now(), [['load', 1]]);

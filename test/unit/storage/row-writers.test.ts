@@ -309,7 +309,7 @@ test('a former leader that does not know yet that it was replaced cannot overwri
   assert.equal(fields('a')['term'], `${replicas[1]?.raft.status.term}`);
 });
 
-test('rows of a deleted host stay in the storage until they expire, but are not returned any more', async () => {
+test('the rows of a deleted host leave the storage, which is not read for that name until all would have expired', async () => {
   const { clock, replicas, apply, log, report, store, writers } = setUp();
   const [rowWriters] = writers;
   const [shard] = replicas;
@@ -337,6 +337,7 @@ test('rows of a deleted host stay in the storage until they expire, but are not 
   clock.advance(1_000);
   assert.equal(await read(), 1);
   change('retired', began);
+  assert.equal(store.content.get(host)?.rows.size, 0);
   assert.equal(await read(), null);
   const returned = clock.now();
   change('online', returned);

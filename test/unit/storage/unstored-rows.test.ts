@@ -72,7 +72,7 @@ function startHistory(
   const history = createShardHistory({
     ...{ id: 'b1/history/shard-0', shard, clock, random: createRandom(1), inspector: createInspector({ clock }) },
     readers: createShardReaders({ shards: new Map([[0, shard]]) } as unknown as Directory, clock),
-    store: { storedThrough: () => 0, progress: () => ({ settle() {} }) } as unknown as HistoryStore,
+    store: { storedThrough: () => 0, progress: () => ({ noteDeletions() {}, settle() {} }) } as unknown as HistoryStore,
     partValuesMax: Number.POSITIVE_INFINITY,
     copyPart: async () => null,
     queueWrite: (write) => write(),
@@ -178,7 +178,11 @@ test('the log says when files can be written again', async () => {
     if (++writes <= 2) throw new Error('EIO');
   };
   const history = startHistory(TIMES.slice(0, 10), {
-    store: { storedThrough: () => 0, progress: () => ({ settle() {} }), store } as unknown as HistoryStore,
+    store: {
+      storedThrough: () => 0,
+      progress: () => ({ noteDeletions() {}, settle() {} }),
+      store,
+    } as unknown as HistoryStore,
     partValuesMax: 2 * VALUES.length,
     warn: (line) => log.push(line),
   });

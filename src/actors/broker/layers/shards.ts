@@ -81,6 +81,7 @@ export function startShards({ broker, stops }: BaseLayer, replication: Replicati
       storedThrough: () => storedIfAlone(broker, shard),
       heartbeats: heartbeatsByShard.open(shard),
       heartbeatMs: () => control.config['agents.heartbeatMs'],
+      hasFormat: (format) => control.features.has(format),
       lostTime: () => above.status().overload.lostTime(),
     });
 

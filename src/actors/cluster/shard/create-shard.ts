@@ -95,7 +95,8 @@ export function createShard(ports: ShardPorts): Shard {
       // A full log gets no new entries, so nothing else would make room in it.
       if (log.full) raft.compact();
     },
-    hideDeleted: (entry) => state.hosts.hideDeleted(entry),
+    deletions: () => state.hosts.deletions(),
+    hideDeleted: (entry, through) => state.hosts.hideDeleted(entry, through),
     propose: leader.propose,
     markTime: leader.markTime,
     forget: leader.forget,

@@ -83,6 +83,7 @@ export function createChangeRecorder({ window, series, hosts: records }: Recorde
 /** Compares the fields by which the reader hides the samples of a deleted host, and tells how its series end. */
 const showsSameSamples = (before: HostRecord, after: HostChange): boolean =>
   after.isDropped !== true &&
+  after.isDeleted !== true &&
   (before.state === 'retired') === (after.state === 'retired') &&
   before.firstSeenMs === after.firstSeenMs &&
   (before.isForwarded === true) === (after.isForwarded === true);

@@ -23,12 +23,17 @@ export class EntryDraft {
   readonly #schemas = new Map<string, vedette.v1.ISchemaSeries>();
   readonly #hosts = new Map<HostId, vedette.v1.IHostChange>();
   readonly #isLogged: (schema: Pick<Schema, 'hash'>) => boolean;
+  readonly #deletesByIndex: boolean;
   #bytes = 0;
   #isImport = false;
 
-  /** @param isLogged true if every replica knows this schema, so that it can be the base of a change. */
-  constructor(isLogged: (schema: Pick<Schema, 'hash'>) => boolean = () => false) {
+  /**
+   * @param isLogged true if every replica knows this schema, so that it can be the base of a change.
+   * @param deletesByIndex see `AppliedEntry`.
+   */
+  constructor(isLogged: (schema: Pick<Schema, 'hash'>) => boolean = () => false, deletesByIndex = false) {
     this.#isLogged = isLogged;
+    this.#deletesByIndex = deletesByIndex;
   }
 
   /** The approximate size in the log. */
@@ -88,6 +93,7 @@ export class EntryDraft {
       schemas: [...this.#schemas.values()],
       hosts: [...this.#hosts.values()],
       longParts: true,
+      ...(this.#deletesByIndex && { deletesByIndex: true }),
     }).finish();
     const entry = encodeRecords(head, { rows: this.#rows, samples: this.#samples }, 1);
     entry[0] = this.#isImport ? FORMAT_OF_IMPORT : FORMAT;
@@ -115,7 +121,7 @@ export function decodeEntry(
     () => `entry ${index} has format ${payload[0]}; this version supports ${OLDEST_FORMAT} to ${FORMAT_OF_IMPORT}`,
   );
   const { head, rowsOffset } = decodeHead(payload, 1);
-  const { stampMs, schemas: included, hosts, longParts } = vedette.v1.ShardEntry.decode(head);
+  const { stampMs, schemas: included, hosts, longParts, deletesByIndex } = vedette.v1.ShardEntry.decode(head);
   // A base counts as used, so that it stays in the table as long as this entry can be read.
   const useBase = (hash: string) => {
     const base = schemas.find(hash);
@@ -130,6 +136,14 @@ export function decodeEntry(
     last = schema;
   }
   for (const { schema } of samples) schemas.noteUse(schema, index);
-  const entry = { index, stampMs, rows, samples, hosts: hosts.map(hostFromProto), hasLongParts: longParts };
+  const entry = {
+    index,
+    stampMs,
+    rows,
+    samples,
+    hosts: hosts.map(hostFromProto),
+    hasLongParts: longParts,
+    deletesByIndex,
+  };
   return format === FORMAT_OF_IMPORT ? { ...entry, samples: [], imported: samples } : entry;
 }

@@ -35,6 +35,8 @@ export interface ReaderPorts {
   readonly from: ReadFrom;
   /** Also returns the entries that change the replicas of the shard, and those with imported samples. */
   readonly showsMoves?: boolean;
+  /** Also returns the samples of hosts that were deleted later. */
+  readonly showsDeleted?: boolean;
   readonly clock: Clock;
   /** Called when entries were read from the log. */
   readonly ready: () => void;
@@ -105,7 +107,7 @@ export class ShardReader {
         this.#settle();
         break;
       }
-      const entry = this.shard.hideDeleted(next);
+      const entry = this.#ports.showsDeleted === true ? next : this.shard.hideDeleted(next);
       const gap = this.#gapBefore(entry);
       if (gap !== null) this.#next = { reading: { kind: 'gap', gap }, index: entry.index - 1, stampMs: gap.toMs };
       else if (this.#isShown(entry))

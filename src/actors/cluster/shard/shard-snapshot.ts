@@ -30,6 +30,7 @@ const RECORD_BYTES = 64;
 export interface ShardTotals {
   /** See `HostTable`. */
   readonly hasDropped?: boolean;
+  readonly deletesByIndex?: boolean;
   readonly lastStamp: Millis;
   readonly rowsApplied: number;
   readonly samplesApplied: number;
@@ -79,7 +80,7 @@ interface Piece {
 }
 
 function* pieces({ totals, stamps, schemas, hosts }: ShardParts, captured: readonly CapturedHost[]): Generator<Piece> {
-  const { lastStamp, rowsApplied, samplesApplied, hasDropped } = totals;
+  const { lastStamp, rowsApplied, samplesApplied, hasDropped, deletesByIndex } = totals;
   yield {
     size: RECORD_BYTES,
     put({ state }) {
@@ -88,6 +89,7 @@ function* pieces({ totals, stamps, schemas, hosts }: ShardParts, captured: reado
         rowsApplied,
         samplesApplied,
         ...(hasDropped && { hasDropped }),
+        ...(deletesByIndex && { deletesByIndex }),
       });
     },
   };
@@ -164,9 +166,10 @@ export function createShardDecoder(
       const { head, rowsOffset } = decodeHead(chunk, 1);
       const part = vedette.v1.ShardState.decode(head);
       if (part.totals) {
-        const { lastStampMs, rowsApplied, samplesApplied, hasDropped } = part.totals;
+        const { lastStampMs, rowsApplied, samplesApplied, hasDropped, deletesByIndex } = part.totals;
         totals = {
           ...(hasDropped && { hasDropped }),
+          ...(deletesByIndex && { deletesByIndex }),
           lastStamp: lastStampMs ?? 0,
           rowsApplied: rowsApplied ?? 0,
           samplesApplied: samplesApplied ?? 0,

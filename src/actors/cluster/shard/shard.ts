@@ -1,6 +1,7 @@
 // A replica of one shard on this broker: its recent rows in memory (the window) and its hosts. Entries are applied when they are committed,
 // so reads return only committed data.
 import type { Observable } from 'rxjs';
+import type { Deletions } from '../../../core/data/model/deletions.ts';
 import type { AppliedEntry, HostRecord, Schema, SeriesDefinition } from '../../../core/data/model/frame.ts';
 import type { HostId, LogIndex, Millis, ShardId } from '../../../core/base/ids.ts';
 import type { Outcome } from '../../../core/data/cluster/outcome.ts';
@@ -113,8 +114,9 @@ export interface Shard {
   propose(proposal: RowProposal, done: (outcome: ProposalOutcome) => void): void;
   /** On the leader, adds an entry that changes nothing, so that the log shows the current time. This may fail. */
   markTime(): void;
-  /** Removes the rows of hosts that were deleted later. */
-  hideDeleted(entry: AppliedEntry): AppliedEntry;
+  deletions(): Deletions;
+  /** Removes the samples of hosts that were deleted after this entry, and no later than the entry `through`. */
+  hideDeleted(entry: AppliedEntry, through?: LogIndex): AppliedEntry;
   /** Deletes a host that is offline, or has never sent a heartbeat. Works only on the leader. */
   forget(host: HostId, done: (outcome: Outcome<unknown>) => void): void;
   readonly counters: ShardCounters;

@@ -79,19 +79,22 @@ export function createCachedReductions(redis: RedisReads['results']): CachedRedu
       for (const one of watched) drop(one);
       records = new Map(shard.hosts);
     };
-    function apply({ rows, samples, hosts }: AppliedEntry): void {
+    function apply({ rows, samples, imported = [], hosts }: AppliedEntry): void {
       for (const record of hosts) {
         const before = records.get(record.host);
         const isDeleted = record.state === 'retired';
         if (isDeleted) records.delete(record.host);
         else records.set(record.host, record);
-        // A host that is deleted, or returns, changes which rows in files count.
+        // A host that is deleted changes which rows count. Without the format `release-0.8`, so does one that returns.
         const changesRows = isDeleted || (record.forgottenIndex !== undefined && before?.state !== record.state);
         if (!changesRows && sameLabels(labelsOfHost(before), labelsOfHost(record))) continue;
         for (const one of watched) if (one.hasHost(record.host) && (changesRows || usesLabels(one.request))) drop(one);
       }
       if (watched.size === 0) return;
-      const added: readonly Added[] = [...rows, ...samples.map(({ host, times }) => ({ host, timestamps: times }))];
+      const added: readonly Added[] = [
+        ...rows,
+        ...[...samples, ...imported].map(({ host, times }) => ({ host, timestamps: times })),
+      ];
       const oldestMs = added.reduce(
         (ms, { timestamps }) => Math.min(ms, timestamps[0] ?? ms),
         Number.POSITIVE_INFINITY,

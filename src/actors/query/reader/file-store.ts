@@ -15,7 +15,7 @@ import type { Selected, Store, StoreQuery, StoreSeries, TimeRange } from '../../
 import type { Texts } from '../../../core/data/series/texts.ts';
 import { invalidArgument } from '../../../core/base/errors.ts';
 import type { ReadableShard } from './reader.ts';
-import { cutAfter, type Files, sinceOf, storedHostIds } from './sources.ts';
+import { cutAfter, type Files, storedHostIds } from './sources.ts';
 
 /** The part of a query that the files of a shard answer. @param evictedMs the time up to which memory lacks samples of the query. */
 export function* queryForFiles(
@@ -88,7 +88,7 @@ export class FileStore implements Store {
   }
 
   #selection({ hosts, wanted, startMs, endMs }: StoreQuery) {
-    const selected = hosts.map((host) => ({ host, sinceMs: sinceOf(this.#shard.hosts.get(host)) }));
+    const selected = hosts.map((host) => ({ host }));
     return { hosts: selected, selector: wanted, startMs, endMs, seriesMax: limits.promql.seriesMax };
   }
 }

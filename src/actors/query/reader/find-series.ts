@@ -52,7 +52,7 @@ export const missingNow = (shard: ReadableShard, id: HostId, range: TimeRange): 
 
 function missingBelow(shard: ReadableShard, id: HostId, own: Millis | null, range: TimeRange): Millis | null {
   const floor = later(own, goneFloor(shard, id));
-  if (floor === null || floor < range.startMs || shard.hosts.get(id)?.state === 'retired') return null;
+  if (floor === null || floor < range.startMs) return null;
   return Math.min(floor, range.endMs);
 }
 

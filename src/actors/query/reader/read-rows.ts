@@ -8,7 +8,7 @@ import type { Shard, WindowColumn, WindowRead } from '../../cluster/shard/shard.
 import { later } from './find-series.ts';
 import type { ReadableShard, Reader, RowQuery } from './reader.ts';
 import { onlyGroup } from './series-groups.ts';
-import { filesOrMemory, sinceOf, type Sources, storedFloor } from './sources.ts';
+import { filesOrMemory, type Sources, storedFloor } from './sources.ts';
 import { readStoredRows } from './stored-rows.ts';
 
 type PacedSources = Sources & { readonly pace: Pace };
@@ -100,7 +100,7 @@ function readOwnRows(sources: PacedSources, shard: ReadableShard, query: RowQuer
     sources.files,
     Number.isFinite(floor) && startMs <= floor ? floor : null,
     async (files) => {
-      const range = { startMs: Math.max(startMs, sinceOf(shard.hosts.get(host))), endMs: Math.min(floor, endMs) };
+      const range = { startMs, endMs: Math.min(floor, endMs) };
       // Memory does not wait for the files, because more rows may leave it meanwhile.
       const [newer, older] = await Promise.all([
         inMemory(floor + 1),

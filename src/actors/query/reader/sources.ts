@@ -3,7 +3,6 @@
 //   start ───────── files, and rows that are not stored yet ─────────┤ cut ├───────── memory ───────── end
 import { hasCode } from '../../../core/base/errors.ts';
 import type { HostId, Millis } from '../../../core/base/ids.ts';
-import type { HostRecord } from '../../../core/data/model/frame.ts';
 import { labelsOfHost } from '../../../core/data/model/labels.ts';
 import { matchHostNames } from '../../../core/data/model/own-hosts.ts';
 import { MINUTE_MS } from '../../../core/base/text/units.ts';
@@ -104,17 +103,12 @@ export async function filesOrMemory<Result>(
   }
 }
 
-/** The hosts and targets that may have samples in the files of a shard, without deleted ones. */
+/** The hosts and targets that may have samples in the files of a shard. The files leave out those that are deleted. */
 export function storedHostIds({ hosts, series, gone = new Set() }: ReadableShard): HostId[] {
-  const found: HostId[] = [];
-  for (const { host, state } of hosts.values()) if (state !== 'retired') found.push(host);
+  const found = [...hosts.keys()];
   for (const host of new Set([...series.hostIds(), ...gone])) if (!hosts.has(host)) found.push(host);
   return found;
 }
-
-/** Older samples belong to a host of the same name that was deleted. */
-export const sinceOf = (record: HostRecord | undefined): Millis =>
-  record?.forgottenIndex === undefined ? 0 : record.firstSeenMs;
 
 /** Those that match, with their labels. */
 export function storedHosts(shards: readonly ReadableShard[], patterns: readonly string[]): StoredHost[] {
@@ -125,7 +119,7 @@ export function storedHosts(shards: readonly ReadableShard[], patterns: readonly
       .map((host) => {
         const record = shard.hosts.get(host);
         const labels = record === undefined ? (shard.goneLabels?.get(host) ?? {}) : labelsOfHost(record);
-        return { host, labels, sinceMs: sinceOf(record) };
+        return { host, labels };
       }),
   );
 }

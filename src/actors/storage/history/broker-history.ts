@@ -129,6 +129,7 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
   let fullInMs = HORIZON_MS;
   let stopped = false;
   const queueWrite = createWriteQueue();
+  store.follow((id) => directory.shards.get(id));
 
   /** False if the shard has moved away, or if its log lacks entries that are not stored, because this broker has received a snapshot. */
   const isCurrent = ({ shard, next }: ShardHistory): boolean =>
@@ -141,6 +142,7 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
       histories.delete(id);
     }
     for (const [id, shard] of directory.shards) {
+      store.progress(id).noteDeletions();
       if (histories.has(id) || copying.has(id)) continue;
       store.progress(id).rewind({ first: shard.firstReadable, last: shard.raft.status.lastIndex });
       if (needsCopy(store, shard)) void copyFiles(shard);

@@ -17,6 +17,7 @@ import { MINUTE_MS } from '../../../core/base/text/units.ts';
 import { timeUntilFull } from '../../../core/data/history/growth.ts';
 import { sizedFile } from '../../../core/data/history/merge-plan.ts';
 import type { Retention } from '../../../core/data/history/retention.ts';
+import { deletionsThrough } from '../../../core/data/model/deletions.ts';
 import type { Millis, ShardId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { during } from '../../../streams/activity.ts';
@@ -89,6 +90,7 @@ export function createHistoryStore(ports: HistoryStorePorts): HistoryStore {
   }
 
   return {
+    follow: (replicaOf) => void (all.replicaOf = replicaOf),
     retention,
     usage: () => ({ bytes: all.bytes(), removedBeforeMs: removedBeforeMs(), removedEarlyAtMs: earlyRemovals.lastAtMs }),
     storedThrough: (shard) => all.of(shard).storedThrough,
@@ -144,8 +146,10 @@ async function storePart(
     part.gap === undefined ||
     mayHave(block, range.startMs - slackMs, part.gap.afterMs + 1 + slackMs) ||
     mayHave(block, part.gap.beforeMs - slackMs, range.endMs + 1 + slackMs);
+  // A sample that is sent again after a deletion is no repeat.
+  const deletions = deletionsThrough(files.deletions(), part.last);
   const blocksWithin = (slackMs: Millis) =>
-    blocksFor(files, { startMs: range.startMs - slackMs, endMs: range.endMs + slackMs }).filter((block) =>
+    blocksFor(files, { startMs: range.startMs - slackMs, endMs: range.endMs + slackMs }, deletions).filter((block) =>
       isNear(block, slackMs),
     );
   let chunks = 0;

@@ -6,6 +6,7 @@
 //   2. A sample that was sent twice is stored once.
 //   3. Only `samples` and `series` see NaN and `STALE`.
 //   4. Of two values for one series and time, all queries give the later one (core/data/history/corrections.ts).
+//   5. No query gives a sample that is deleted (core/data/model/deletions.ts).
 import type { FirstStretch } from '../../../core/data/compute/growth.ts';
 import type { PartialResult } from '../../../core/data/compute/partial.ts';
 import type { ReduceRequest } from '../../../core/data/compute/request.ts';
@@ -22,7 +23,7 @@ import type { Retention, Usage } from '../../../core/data/history/retention.ts';
 import type { HostId, LogIndex, Millis, ShardId } from '../../../core/base/ids.ts';
 import type { SeriesGroup } from '../../../core/data/series/series-index.ts';
 import type { Pace } from '../../../streams/run-work.ts';
-import type { WindowRead } from '../../cluster/shard/shard.ts';
+import type { Shard, WindowRead } from '../../cluster/shard/shard.ts';
 
 /** Returns the next host entries of a part, in the order of the log; null at its end. */
 export type RowSource = () => Promise<readonly HostEntry[] | null>;
@@ -31,8 +32,6 @@ export type RowSource = () => Promise<readonly HostEntry[] | null>;
 export interface StoredHost {
   readonly host: HostId;
   readonly labels: Readonly<Record<string, string>>;
-  /** Older samples belong to a host of this name that was deleted. 0: there was none. */
-  readonly sinceMs: Millis;
 }
 
 export interface HistoryReduce {
@@ -119,6 +118,8 @@ export interface ShardProgress {
   readonly settledThrough: LogIndex;
   /** Raises `settledThrough`, and ends a copy. */
   settle(through: LogIndex): void;
+  /** Writes new deletions beside the files, for the commands that read them without the broker. */
+  noteDeletions(): void;
   beginCopy(): void;
   /** If a copy has begun, marks the entries up to `through` that it has not brought as lost. @param toMs the time of their newest row. */
   abandonCopy(through: LogIndex, toMs: Millis): void;
@@ -126,7 +127,12 @@ export interface ShardProgress {
   rewind(log: Part): void;
 }
 
+/** What the files of a shard need to know of its replica. */
+export type Replica = Pick<Shard, 'deletions' | 'appliedIndex'>;
+
 export interface HistoryStore {
+  /** From now on, the store asks these replicas what is deleted. Without a replica, the files of a shard are not merged. */
+  follow(replicaOf: (shard: ShardId) => Replica | undefined): void;
   /** Null if everything is kept. */
   readonly retention: Retention | null;
   usage(): Usage;

@@ -33,8 +33,11 @@ export function narrowed(
   return [...needed].sort((a, b) => a - b).map((index) => ({ first: index, last: index }));
 }
 
-/** Reads the rows and records of a range of entries, a chunk at a time. Skips entries that have left the log, and deleted hosts. */
-export function rowsOfPart(shard: Log, { first, last }: Part): RowSource {
+/**
+ * Reads the rows and records of a range of entries, a chunk at a time. Skips entries that have left the log, and deleted samples.
+ * @param deletedThrough later deletions do not count.
+ */
+export function rowsOfPart(shard: Log, { first, last }: Part, deletedThrough?: LogIndex): RowSource {
   let next = first;
   return () =>
     new Promise((resolve, reject) => {
@@ -42,7 +45,9 @@ export function rowsOfPart(shard: Log, { first, last }: Part): RowSource {
       if (next > Math.min(last, shard.appliedIndex)) return resolve(null);
       shard.readEntries(next, next === last ? 1 : limits.subscriptions.readBytes, (error, entries) => {
         if (error !== null) return reject(error);
-        const read = entries.filter(({ index }) => index <= last).map((entry) => shard.hideDeleted(entry));
+        const read = entries
+          .filter(({ index }) => index <= last)
+          .map((entry) => shard.hideDeleted(entry, deletedThrough));
         next = (entries.at(-1)?.index ?? last) + 1;
         resolve(read.flatMap(({ rows, samples, imported }) => [...rows, ...(imported ?? samples)]));
       });

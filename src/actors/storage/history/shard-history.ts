@@ -105,7 +105,7 @@ async function selectFromLog(
 
 /** Like `rowsOfPart`, but it fails if entries are missing. */
 function allRowsOf(shard: Shard, part: TimedPart, hasLost: () => boolean): RowSource {
-  const read = rowsOfPart(shard, part);
+  const read = rowsOfPart(shard, part, part.last);
   return async () => {
     if (!hasLost() && shard.firstReadable <= part.rowsFrom) return read();
     throw unavailable(`entries from ${part.rowsFrom} have left the log; other brokers store them`);
@@ -159,6 +159,8 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
   const reader = ports.readers.open(shard.id, {
     from: { after, coveredMs: 0 },
     showsMoves: true,
+    // A replica that reads the log after a deletion must end its parts where the others did before it.
+    showsDeleted: true,
     ready: follow,
     failed() {
       readAgain = clock.after(baseMs, follow);
@@ -168,6 +170,7 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
 
   function follow(): void {
     if (reader === null) return;
+    store.progress(shard.id).noteDeletions();
     for (let next = reader.peek(); next !== null; next = reader.peek()) {
       const unread = reader.position + 1;
       reader.take();

@@ -1,6 +1,7 @@
 // The queries of the history's store: chooses the blocks for a range, and says what is missing in it. blocks/ reads them.
 import { mayHave } from '../../../core/data/history/files.ts';
 import { minuteOf } from '../../../core/data/history/detail.ts';
+import { type Deletions, keptFromMs, withDeletions } from '../../../core/data/model/deletions.ts';
 import type { HostId, Millis, ShardId } from '../../../core/base/ids.ts';
 import { MINUTE_MS } from '../../../core/base/text/units.ts';
 import { createPace, type Pace } from '../../../streams/run-work.ts';
@@ -25,12 +26,13 @@ interface Range {
 
 type StoreQueries = Pick<HistoryStore, 'hasAll' | 'hosts' | 'read' | 'reduce' | 'samples' | 'series'>;
 
-/** The blocks that may have times in the range, as in `ShardBlocks`. */
-export const blocksFor = (files: ShardFiles, { startMs, endMs }: Range): StoredFile[] =>
+/** The blocks that may have times in the range, as in `ShardBlocks`. Their readers leave out what these deletions remove. */
+export const blocksFor = (files: ShardFiles, { startMs, endMs }: Range, deletions: Deletions): StoredFile[] =>
   LEVELS.flatMap((level) =>
     [...files.filesOf(level), ...files[level].remains().filter(({ last }) => last <= files.storedThrough)]
       .sort((a, b) => a.first - b.first)
-      .filter((file) => mayHave(file, startMs, endMs + 1)),
+      .filter((file) => mayHave(file, startMs, endMs + 1))
+      .map((file) => withDeletions(file, deletions)),
   );
 
 /** The last time of the range that one of these files may have; null if there is none. */
@@ -51,7 +53,7 @@ function removedThrough(files: ShardFiles, { startMs, endMs }: Range): Millis | 
 }
 
 function shardBlocks(files: ShardFiles, range: Range, read: BlockRead): ShardBlocks {
-  const blocks = blocksFor(files, range);
+  const blocks = blocksFor(files, range, files.deletions());
   const samplesFromMs = files.keptFrom('raw');
   const rollupsFromMs = files.keptFrom('minute');
   // A copy may replace a damaged file during the read, but too late for it.
@@ -126,7 +128,7 @@ export function createStoreQueries(all: AllFiles, { disk, tools, clock }: Histor
           const found = new Set<HostId>();
           for (const block of blocks) {
             const own = (await read.directory(block))?.hosts ?? [];
-            for (const host of own) found.add(host);
+            for (const host of own) if (keptFromMs(block, host) <= block.toMs) found.add(host);
             await read.pace(5 * own.length);
           }
           hosts.push([...found]);

@@ -3,7 +3,6 @@
 // A row is one value in the store, so each batch that adds to it writes it whole. One second of a large host arrives in hundreds of entries. So a
 // batch with such a host grows, and waits a moment, until it has as many samples as the host has series. If the samples arrive slowly, it waits
 // several times as long as the last merge took, so that writing the row again and again leaves most of the processor to ingest.
-import { cached } from '../../../core/base/cached.ts';
 import type { HostId, Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import type { AppliedEntry } from '../../../core/data/model/frame.ts';
@@ -93,7 +92,14 @@ export function createBatchGatherer({ shard, clock, hosts, recent, lag, ready }:
     const draftOf = (host: HostId): HostDraft | null => {
       const known = hosts.get(host);
       if ((known?.done ?? 0) >= entry.index || !recent.has(host)) return null;
-      return cached(next.drafts, host, () => new HostDraft(host, known ?? writtenUpTo(null, 0)));
+      const deletedAt = shard.hosts.get(host)?.forgottenIndex ?? 0;
+      let draft = next.drafts.get(host);
+      // The host may have been deleted while the batch grew.
+      if (draft?.deletedAt !== deletedAt) {
+        draft = new HostDraft(host, known ?? writtenUpTo(null, 0), deletedAt);
+        next.drafts.set(host, draft);
+      }
+      return draft;
     };
     for (const block of entry.rows) {
       const draft = draftOf(block.host);

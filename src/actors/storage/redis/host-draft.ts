@@ -12,7 +12,7 @@ import { isTooLarge, mergeRow, type RowPart } from './merge-row.ts';
 import type { HostWrite, ExistingKey } from './row-store.ts';
 import { plainRows, type RowEncoder } from './row-json.ts';
 import { type MergedDescriptions, mergeDescriptions } from './series-names.ts';
-import type { WrittenHost } from './written-host.ts';
+import { type WrittenHost, writtenUpTo } from './written-host.ts';
 
 /** Longer descriptions are not kept in memory, but read from the store when the host has a new schema. Those of an agent are shorter. */
 const KEPT_LENGTH = 16_384;
@@ -38,6 +38,10 @@ export interface Batch {
 
 export class HostDraft {
   readonly host: HostId;
+  /** The entry that had deleted the host last when the draft began; 0 if none had. */
+  readonly deletedAt: LogIndex;
+  /** True if what the store has is from before that entry. */
+  readonly #isAnew: boolean;
   readonly #known: WrittenHost;
   readonly #seconds = new Map<number, RowPart[]>();
   readonly #schemas = new Set<Schema>();
@@ -48,11 +52,13 @@ export class HostDraft {
   #newest: number;
   #record: HostRecord | null;
 
-  constructor(host: HostId, known: WrittenHost) {
+  constructor(host: HostId, known: WrittenHost, deletedAt: LogIndex = 0) {
     this.host = host;
-    this.#known = known;
-    this.#newest = known.newest;
-    this.#record = known.record;
+    this.deletedAt = deletedAt;
+    this.#isAnew = deletedAt > 0 && known.index !== null && known.index < deletedAt;
+    this.#known = this.#isAnew ? { ...writtenUpTo(null, known.done), index: known.index } : known;
+    this.#newest = this.#known.newest;
+    this.#record = this.#known.record;
   }
 
   get rowCount(): number {
@@ -136,7 +142,7 @@ export class HostDraft {
       fields.push(...fieldsOf(record));
     }
     if (this.#described?.isNew === true) fields.push('series', this.#described.text);
-    return { host: this.host, before: this.#known.index, after, lastSeen, rows, fields };
+    return { host: this.host, before: this.#known.index, after, lastSeen, isAnew: this.#isAnew, rows, fields };
   }
 
   /** The state of the host after the write. It takes the place of the earlier one. */

@@ -95,7 +95,7 @@ export function createRedisReads({ self, redis, writers, clock }: RedisReadsPort
     return new Promise((resolve) => writer.caughtUp(resolve));
   }
 
-  /** True if the store may still have rows of a deleted host with this name. They stay there until they expire. */
+  /** True if the store may still have rows of a deleted host with this name. The writer may be behind, and release 0.7.0 does not remove them. */
   function hasRowsToHide({ hosts }: Shard, host: HostId): boolean {
     const record = hosts.get(host);
     if (record?.forgottenIndex === undefined) return false;

@@ -1,6 +1,7 @@
 // Implements RowStore with pools of connections to Redis.
 import type { HostId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
+import { FUNCTION_NAMES } from '../../../core/data/compute/functions.ts';
 import type { RedisStorage } from '../../../core/base/net/storage-url.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
 import { redisLayout, secondInKey } from './layout.ts';
@@ -148,6 +149,10 @@ export function createRedisStore({ storage, primary, replicas, clock, warn }: Re
             end(error);
           });
         steps.push({ bytes: command.bytes.length, start });
+      }
+      for (const { host } of writes.filter(({ isAnew }) => isAnew)) {
+        const keys = FUNCTION_NAMES.map((name) => layout.aggregation(name, host));
+        steps.push({ bytes: 0, start: (end) => primary.send(redisCommand('del', keys[0] ?? '', ...keys), end) });
       }
       const seen = writes.flatMap(({ host, lastSeen }) => [lastSeen, host]);
       steps.push({ bytes: 0, start: (end) => noteHosts(seen, second, end) });

@@ -39,6 +39,8 @@ export interface HostWrite {
   readonly after: LogIndex;
   /** In seconds since 1970. */
   readonly lastSeen: number;
+  /** True if all that the store has of the host is removed first, because the host was deleted since. */
+  readonly isAnew?: boolean;
   /** The rows to write. Empty data deletes a row. `write` copies the data before it returns. */
   readonly rows: readonly { readonly second: number; readonly data: Uint8Array }[];
   /** Other changed fields of the host: name, value, name, value and so on. */

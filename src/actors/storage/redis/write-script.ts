@@ -8,7 +8,7 @@ import type { HostWrite, Writer } from './row-store.ts';
 /**
  * KEYS  per host: its hash, its index of rows, the keys of its rows (layout.ts)
  * ARGV  term, TTL, now, cluster; then per host: log index before ('' for none) and after, last seen, number of rows, number of further
- *       arguments; per row: second, data; further fields and their values
+ *       arguments, 1 to remove its old data first; per row: second, data; further fields and their values
  *
  * Returns {number of the host in the command, term, log index, newest second, other cluster, key deleted for its wrong type} for each host
  * that was not written. Redis does not roll back scripts, so the hash with the host's position (row-store.ts) is written last. After an
@@ -20,8 +20,13 @@ local call, refused, k, a, position = redis.call, {}, 1, 5, 0
 local kinds = {'hash', 'zset'}
 local function write(k, a, rows, more)
   local hash, index, members = KEYS[k], KEYS[k + 1], {}
+  if ARGV[a + 5] == '1' then
+    local old = call('ZRANGEBYSCORE', index, '-inf', '+inf')
+    for from = 1, #old, 2000 do call('DEL', unpack(old, from, math.min(#old, from + 1999))) end
+    call('DEL', index, hash)
+  end
   for row = 0, rows - 1 do
-    local key, second, data = KEYS[k + 2 + row], ARGV[a + 5 + row * 2], ARGV[a + 6 + row * 2]
+    local key, second, data = KEYS[k + 2 + row], ARGV[a + 6 + row * 2], ARGV[a + 7 + row * 2]
     if data == '' then
       call('DEL', key)
       call('ZREM', index, key)
@@ -38,7 +43,7 @@ local function write(k, a, rows, more)
   end
   call('ZREMRANGEBYSCORE', index, '-inf', now - ttl)
   call('EXPIRE', index, ttl)
-  if more > 0 then call('HSET', hash, unpack(ARGV, a + 5 + rows * 2, a + 4 + rows * 2 + more)) end
+  if more > 0 then call('HSET', hash, unpack(ARGV, a + 6 + rows * 2, a + 5 + rows * 2 + more)) end
   call('HSET', hash, 'cluster', cluster, 'term', term, 'index', ARGV[a + 1], 'last_seen', ARGV[a + 2])
   call('EXPIRE', hash, ttl)
 end
@@ -78,7 +83,7 @@ while k <= #KEYS do
       refused[#refused + 1] = {position, '', '', '', '', clear(k, rows)}
     end
   end
-  k, a, position = k + 2 + rows, a + 5 + rows * 2 + more, position + 1
+  k, a, position = k + 2 + rows, a + 6 + rows * 2 + more, position + 1
 end
 return refused
 `;
@@ -106,7 +111,7 @@ export function writeCommand(
 
   // Short arguments are collected in a string, which is written before the next long one.
   const keys = writes.reduce((sum, { rows }) => sum + 2 + rows.length, 0);
-  const args = writes.reduce((sum, { rows, fields }) => sum + 5 + rows.length * 2 + fields.length, 4);
+  const args = writes.reduce((sum, { rows, fields }) => sum + 6 + rows.length * 2 + fields.length, 4);
   let text = `*${3 + keys + args}\r\n`;
   let at = 0;
   const put = (value: string | number): void => {
@@ -129,8 +134,8 @@ export function writeCommand(
     for (const { second } of rows) put(layout.row(host, second));
   }
   for (const value of [term, ttl, now, cluster]) put(value);
-  for (const { before, after, lastSeen, rows, fields } of writes) {
-    for (const value of [before ?? '', after, lastSeen, rows.length, fields.length]) put(value);
+  for (const { before, after, lastSeen, rows, fields, isAnew = false } of writes) {
+    for (const value of [before ?? '', after, lastSeen, rows.length, fields.length, Number(isAnew)]) put(value);
     for (const { second, data } of rows) {
       put(second);
       putBytes(data);

@@ -58,7 +58,7 @@ export const shard = {
   /** A host is stale if it sends heartbeats, but no rows for this time or this many sampling intervals, whichever is longer. */
   staleAfterMs: 15_000,
   staleAfterRows: 3,
-  /** The time for which a deleted host is remembered. */
+  /** Without the format `release-0.8`, the time for which a deleted host is remembered. */
   retiredForMs: 24 * 60 * 60 * 1000,
   /** The number of entries between two removals of such records and of unused schemas. All versions must agree on it. */
   forgetEvery: 1_024,

@@ -9,7 +9,8 @@
 //
 // Each of these is a piece: it ends with its CRC-32C, so a query checks exactly what it reads.
 import { VedetteError } from '../../base/errors.ts';
-import type { Millis } from '../../base/ids.ts';
+import type { HostId, Millis } from '../../base/ids.ts';
+import { keptFromMs, type WithDeletions } from '../model/deletions.ts';
 import type { Crc32c } from '../raft-log/log-format.ts';
 import { ByteReader, Malformed, uint32At } from './bytes.ts';
 import type { Unpack } from './column.ts';
@@ -35,7 +36,7 @@ export interface BlockTools {
   readonly inflate: (bytes: Uint8Array, bytesMax: number) => Uint8Array;
 }
 
-export interface BlockFile {
+export interface BlockFile extends WithDeletions {
   readonly path: string;
   readonly bytes: number;
   /** True if it stays as long as rollups do. Its samples have no rollups. */
@@ -61,6 +62,14 @@ export interface Chunk extends Piece {
   readonly block: BlockFile;
   readonly kind: ChunkKind;
   readonly timeline: Timeline;
+  /** Its samples before this time are deleted, and so are the rollups that begin before it. `Unpacker` leaves them out. */
+  readonly keptFromMs?: Millis;
+}
+
+/** The chunk without the deleted samples of its host. */
+export function keptPart(chunk: Chunk, host: HostId): Chunk {
+  const fromMs = keptFromMs(chunk.block, host);
+  return fromMs > chunk.timeline.firstMs ? { keptFromMs: fromMs, ...chunk } : chunk;
 }
 
 export const countOf = (chunks: readonly Chunk[]): number =>

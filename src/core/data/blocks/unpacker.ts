@@ -33,6 +33,17 @@ export const byFirstTime = (a: Chunk, b: Chunk): number => a.timeline.firstMs - 
 export const areInOrder = (chunks: readonly Chunk[]): boolean =>
   chunks.every(({ timeline }, at) => at === 0 || timeline.firstMs > (chunks[at - 1] as Chunk).timeline.lastMs);
 
+const isCut = ({ keptFromMs }: Chunk): boolean => keptFromMs !== undefined;
+
+/** Removes the deleted rows of a chunk that was read into these columns at `from`. Returns the end of its other rows. */
+function dropDeleted(chunk: Chunk, times: Float64Array, columns: readonly Float64Array[], from: number): number {
+  const to = from + chunk.timeline.count;
+  if (chunk.keptFromMs === undefined) return to;
+  const deleted = firstAtLeast(times.subarray(from, to), chunk.keptFromMs);
+  for (const column of columns) column.copyWithin(from, from + deleted, to);
+  return to - deleted;
+}
+
 function haveEqualTimes(one: Chunk, other: Chunk | undefined): boolean {
   const a = one.timeline;
   const b = other?.timeline;
@@ -119,7 +130,7 @@ export class Unpacker {
   ): Work<TimesAndValues> {
     if (chunks.length === 0) return later;
     const values = this.#take(countOf(chunks) + later.times.length);
-    if (!areInOrder(chunks)) return overlaid(yield* merged(loaded, chunks, endMs, values), later);
+    if (!areInOrder(chunks) || chunks.some(isCut)) return overlaid(yield* merged(loaded, chunks, endMs, values), later);
     const held = this.#heldFor(chunks, endMs) ?? (yield* this.#hold(loaded, chunks, endMs, later.times));
     const count = held.times.length;
     let from = 0;
@@ -149,17 +160,19 @@ export class Unpacker {
     let from = 0;
     for (const chunk of chunks.toSorted(byFirstTime)) {
       const { block, timeline } = chunk;
-      const to = from + timeline.count;
+      let to = from + timeline.count;
       try {
         unpackRollups(loaded.open(block, timeline), loaded.open(block, chunk), all, from, to);
         checkRollups(all, from, timeline);
       } catch (error) {
         throw asDamage(block, error);
       }
-      if (from > 0 && timeline.firstMs < (all.firstTimes[from - 1] ?? 0)) yield sortEnd(all, from, to);
+      if (isCut(chunk)) to = dropDeleted(chunk, all.firstTimes, Object.values(all), from);
+      if (from > 0 && to > from && timeline.firstMs < (all.firstTimes[from - 1] ?? 0)) yield sortEnd(all, from, to);
       yield 4 * CHUNK_UNITS + (timeline.count * (fields.length + 1)) / 2;
       from = to;
     }
+    if (from < count) for (const field of ROLLUP_COLUMNS) all[field] = all[field].subarray(0, from);
     return all;
   }
 
@@ -194,7 +207,7 @@ export class Unpacker {
   }
 }
 
-/** For chunks that overlap in time. Late samples are few, so only the end of the earlier ones is merged with each chunk. */
+/** For chunks that overlap in time, or have deleted samples. Late samples are few, so only the end of the earlier ones is merged with each chunk. */
 function* merged(
   loaded: LoadedChunks,
   chunks: readonly Chunk[],
@@ -205,9 +218,9 @@ function* merged(
   const part = (from: number, to: number) => ({ times: times.subarray(from, to), values: values.subarray(from, to) });
   let count = 0;
   for (const chunk of chunks) {
-    const to = count + chunk.timeline.count;
     readTimes(loaded, chunk, times, count);
-    readValues(loaded, chunk, values, count, to);
+    readValues(loaded, chunk, values, count, count + chunk.timeline.count);
+    const to = dropDeleted(chunk, times, [times, values], count);
     const from = firstAtLeast(times.subarray(0, count), chunk.timeline.firstMs);
     const both = overlaid(part(from, count), part(count, to));
     times.set(both.times, from);

@@ -11,8 +11,6 @@ import type { RunDefinition } from './series-runs.ts';
 
 export interface SelectedHost {
   readonly host: HostId;
-  /** Earlier samples are left out. */
-  readonly sinceMs: Millis;
 }
 
 export interface Selection {

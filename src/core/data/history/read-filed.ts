@@ -17,6 +17,7 @@ import type { FiledSamples, SampleSelection, SeriesChunks } from './found-series
 import { firstAtLeast } from './series-runs.ts';
 import {
   asRollups,
+  deletionCuts,
   expiredThrough,
   isIn,
   isLasting,
@@ -95,30 +96,28 @@ export class FiledReader {
     const { series, sampled, exactFromMs } = reading;
     const { startMs, endMs } = this.#query;
     const chunks = reading.chunks.filter((chunk) => loaded.has(chunk));
-    const fromMs = Math.max(startMs, series.sinceMs);
     const marks = yield* this.#marks.samples(loaded, chunks.filter(isMarks), endMs);
     // Summaries stand for all samples of their time, so memory must not add any to them.
     const laterFromMs =
       sampled === null ? Number.NEGATIVE_INFINITY : sampled.at(-1) === NEVER ? exactFromMs : endMs + 1;
-    const filed = between(overlaid(marks, series.recent), Math.max(fromMs, exactFromMs), endMs);
+    const filed = between(overlaid(marks, series.recent), Math.max(startMs, exactFromMs), endMs);
     const others = overlaid(filed, between(later, laterFromMs, NEVER));
     const ends = others.values.includes(STALE) ? filtered(others, (value) => value === STALE).times : NONE;
     const added = ends.length === 0 ? others : filtered(others, (value) => value !== STALE);
     if (sampled !== null) return yield* this.#summarize(loaded, { ...reading, chunks }, { marks, added, ends });
     const rows = chunks.filter(({ kind }) => kind === SAMPLES).sort(byFirstTime);
-    if ((added.times[0] ?? NEVER) < fromMs) {
-      const own = between(yield* this.#samples.samples(loaded, rows, endMs), fromMs, NEVER);
+    if ((added.times[0] ?? NEVER) < startMs) {
+      const own = between(yield* this.#samples.samples(loaded, rows, endMs), startMs, NEVER);
       return withEnds(overlaid(own, added), ends);
     }
-    return withEnds(between(yield* this.#samples.samples(loaded, rows, endMs, added), fromMs, NEVER), ends);
+    return withEnds(between(yield* this.#samples.samples(loaded, rows, endMs, added), startMs, NEVER), ends);
   }
 
   #sampledOf(series: SeriesChunks, chunks: readonly Chunk[], detail: Detail, exactFromMs: Millis): Minutes {
     const { times } = series.recent;
     const ranges = chunks.filter(isMarks).map(({ timeline }) => [timeline.firstMs, timeline.lastMs] as const);
     if (times.length > 0) ranges.push([times[0] ?? 0, times.at(-1) ?? 0]);
-    // The rollups of the minute in which a deleted host came back may have samples of both hosts.
-    if (series.sinceMs > 0) ranges.push([series.sinceMs, series.sinceMs]);
+    ranges.push(...deletionCuts(chunks));
     this.#cutMinutes ??= minutesAt(detail.cuts);
     return withRanges(this.#cutMinutes, ranges).map((bound) => Math.max(bound, exactFromMs));
   }
@@ -128,15 +127,14 @@ export class FiledReader {
     const { startMs, endMs } = this.#query;
     const detail = this.#query.detail as Detail;
     const sampled = reading.sampled ?? NONE;
-    const fromMs = Math.max(startMs, series.sinceMs);
     const rolledUp = yield* this.#samples.samples(loaded, chunks.filter(isRolledUp).sort(byFirstTime), endMs);
     const lasting = yield* this.#lasting.samples(loaded, chunks.filter(isLasting).sort(byFirstTime), endMs);
-    const exact = between(overlaid(samplesIn(rolledUp, sampled), samplesIn(lasting, sampled)), fromMs, endMs);
+    const exact = between(overlaid(samplesIn(rolledUp, sampled), samplesIn(lasting, sampled)), startMs, endMs);
     const fields = ROLLUP_FIELDS[detail.keep];
     const stored = yield* this.#marks.rollups(loaded, chunks.filter(isRollups), fieldsFor(marks, fields));
     const { rollups, samples } = correctRollups(stored, lasting, marks);
-    const rough = withLater(samples, between(series.recent, fromMs, exactFromMs - 1));
-    const ranges = without(sampled, fromMs, endMs + 1);
+    const rough = withLater(samples, between(series.recent, startMs, exactFromMs - 1));
+    const ranges = without(sampled, startMs, endMs + 1);
     const summaries = new Summaries(detail);
     const rollup = fields.map(() => 0.5);
     for (const span of spansOf(rollups, ranges, asRollups(samplesIn(rough, ranges)))) {

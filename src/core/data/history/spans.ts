@@ -37,6 +37,10 @@ export const isRolledUp = ({ kind, block }: Chunk): boolean => kind === SAMPLES 
 export const isIn = (minutes: Minutes, { timeline }: Chunk): boolean =>
   touches(minutes, timeline.firstMs, timeline.lastMs);
 
+/** The times at which deleted samples end. A rollup with some of them is left out, so its minute must be read from samples. */
+export const deletionCuts = (chunks: readonly Chunk[]): (readonly [Millis, Millis])[] =>
+  chunks.flatMap(({ keptFromMs }) => (keptFromMs === undefined ? [] : [[keptFromMs, keptFromMs] as const]));
+
 /** The last time in the range whose samples are only in these chunks' rollups; null if there is none. */
 export function expiredThrough(chunks: readonly Chunk[], startMs: Millis, samplesFromMs: Millis): Millis | null {
   let latest: Millis | null = null;

@@ -1,4 +1,5 @@
 // The samples of a host. A row has one timestamp and one value for each series.
+import type { Deletion } from './deletions.ts';
 import type { HostJob } from './host-jobs.ts';
 import type { HostId, Millis } from '../../base/ids.ts';
 import type { ServiceList } from './host-service.ts';
@@ -97,6 +98,8 @@ export interface HostRecord extends ServiceList {
   readonly stateSinceMs?: Millis;
   /** The log entry that deleted the host. Rows in earlier entries are not shown any more. */
   readonly forgottenIndex?: number;
+  /** What the files must hide. Missing until the shard has an entry with `deletesByIndex`. */
+  readonly deletions?: readonly Deletion[];
   /** True if the record of a deleted host stays for good, although its shard has not dropped the record of a target yet. */
   readonly isKept?: boolean;
 }
@@ -107,6 +110,8 @@ export interface HostChange extends HostRecord {
   readonly stateKept?: boolean;
   /** True if the record is removed, because its source is gone. Its samples stay in the files. */
   readonly isDropped?: boolean;
+  /** Deletes the host even if it is `retired` already. An import leaves it in that state. */
+  readonly isDeleted?: boolean;
 }
 
 /** A committed entry of a shard's log. */
@@ -116,6 +121,8 @@ export interface AppliedEntry {
   readonly isMove?: boolean;
   /** True if all replicas let a history file with many series grow (history/part-cutter.ts). */
   readonly hasLongParts?: boolean;
+  /** True if all replicas follow deletions.ts from this entry on. */
+  readonly deletesByIndex?: boolean;
   /** The leader's time at the proposal, in ms since 1970. */
   readonly stampMs: Millis;
   readonly rows: readonly HostRows[];

@@ -1,5 +1,6 @@
 // Converts host records to and from protobuf.
 import { assert } from '../../base/assert.ts';
+import type { Deletion } from './deletions.ts';
 import type { AgentAddress, HostChange, HostState } from './frame.ts';
 import { jobsFromProto, jobsToProto } from './host-jobs.ts';
 import type { HostId } from '../../base/ids.ts';
@@ -19,6 +20,11 @@ const STATES: ReadonlySet<string> = new Set<HostState>([
 function isHostState(text: string): text is HostState {
   return STATES.has(text);
 }
+
+const deletionFromProto = ({ index, beforeMs }: vedette.v1.IHostDeletion): Deletion => ({
+  index: index ?? 0,
+  ...(beforeMs ? { beforeMs } : {}),
+});
 
 export function hostFromProto(change: vedette.v1.IHostChange): HostChange {
   const state = change.state ?? '';
@@ -44,6 +50,8 @@ export function hostFromProto(change: vedette.v1.IHostChange): HostChange {
     ...(change.isDropped === true ? { isDropped: true } : {}),
     ...(change.stateSinceMs ? { stateSinceMs: change.stateSinceMs } : {}),
     ...(change.forgottenAt ? { forgottenIndex: change.forgottenAt } : {}),
+    ...(change.deletions?.length ? { deletions: change.deletions.map(deletionFromProto) } : {}),
+    ...(change.isDeleted === true ? { isDeleted: true } : {}),
   };
 }
 
@@ -52,6 +60,7 @@ export function hostToProto(change: HostChange): vedette.v1.IHostChange {
   return {
     ...rest,
     ...(forgottenIndex === undefined ? {} : { forgottenAt: forgottenIndex }),
+    deletions: [...(change.deletions ?? [])],
     hostId: host,
     labels: { ...labels },
     jobs: jobsToProto(jobs),

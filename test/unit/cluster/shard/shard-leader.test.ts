@@ -48,6 +48,7 @@ function replica() {
     inspector: createInspector({ clock }),
     seriesMemory: new SeriesMemory(() => 0),
     seriesLimits: () => seriesLimitsOf(1_000, 0, 0),
+    hasFormat: () => true,
     filedHosts: async () => [],
     filedCounters: async () => new Map(),
     budget: createWindowBudget(() => 1e9),

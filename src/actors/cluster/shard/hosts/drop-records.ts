@@ -1,7 +1,7 @@
 // Runs on the leader of a shard: drops the records of sources that are gone, once their series have left memory.
 //
-// Until a shard drops its first record, the files are read only for hosts with a record. That is how release 0.2.0 hides a deleted host,
-// whose record it removes after a day. Afterwards they are read for all but the deleted ones.
+// Until a shard drops its first record, the files are read only for hosts with a record. That is how releases up to 0.7.0 hide a
+// deleted host, whose record they remove after a day. Afterwards they are read for all but the deleted ones.
 //
 // Invariant: before the first record is dropped, every deleted host in the files has a record again, which is kept for good.
 import type { HostRecord } from '../../../../core/data/model/frame.ts';

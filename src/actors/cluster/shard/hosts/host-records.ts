@@ -10,11 +10,13 @@ import { sameAgents } from './host-agents.ts';
 import { hasAgentLabels } from './host-kind.ts';
 
 /** Changes of a host's record. Missing fields stay the same. */
-export interface HostUpdate extends Partial<Omit<HostRecord, 'firstSeenMs' | 'stateSinceMs' | 'forgottenIndex'>> {
+export interface HostUpdate
+  extends Partial<Omit<HostRecord, 'firstSeenMs' | 'stateSinceMs' | 'forgottenIndex' | 'deletions'>> {
   readonly host: HostId;
   /** Lets a host become a target, because its machine is listed under the id of an agent. */
   readonly isTwin?: boolean;
   readonly isDropped?: boolean;
+  readonly isDeleted?: boolean;
   /** Leaves an existing record as it is. */
   readonly ifUnknown?: boolean;
   /** Writes an existing record to the log even if nothing has changed. */
@@ -44,13 +46,23 @@ export function createHostRecords<Entry>(
       const proposed = pending.get(host)?.record;
       const before = proposed?.isDropped === true ? undefined : (proposed ?? committedRecord);
       if (ifUnknown && before !== undefined) return null;
+      // The record must stay if a deletion is on its way.
+      if (update.isDropped === true && before?.state === 'retired') return null;
       if (before?.kind === 'host' && !(isTwin && !hasAgentLabels(before))) delete update.kind;
       const newHost = { host, state: 'unseen', labels: {}, firstSeenMs: now, lastSeenMs: now, clockSkewMs: 0 } as const;
       const hasReturned = before?.state === 'retired' && update.state !== undefined && update.state !== 'retired';
-      // Queries hide what is older than `firstSeenMs`, so it must not stay in the future after a wrong clock.
+      // `firstSeenMs` must not stay in the future after a wrong clock.
       const isFirst = hasReturned || (before !== undefined && isAheadOf(before.firstSeenMs, latestMs()));
-      const record: HostChange = { ...(before ?? newHost), ...update, ...(isFirst ? { firstSeenMs: now } : {}) };
-      if (before === undefined ? isRepeated : !isRepeated && sameRecord(before, record)) return null;
+      const { deletions: _, isDeleted: wasDeleted, ...kept }: HostChange = before ?? newHost;
+      const record: HostChange = {
+        ...kept,
+        ...update,
+        ...(isFirst ? { firstSeenMs: now } : {}),
+        // An entry has one record of a host, so this one replaces the record that deletes it.
+        ...(wasDeleted === true && pending.get(host)?.entry === entry ? { isDeleted: true } : {}),
+      };
+      const isNeeded = isRepeated || update.isDeleted === true;
+      if (before === undefined ? isRepeated : !isNeeded && sameRecord(before, record)) return null;
       const stateKept = committedRecord?.state === record.state && !pending.has(host);
       pending.set(host, { entry, record });
       return { ...record, stateKept };

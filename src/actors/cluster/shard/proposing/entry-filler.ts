@@ -25,6 +25,8 @@ export interface EntryFillerPorts extends Omit<SampleFilterPorts, 'isLogged'> {
   readonly hosts: ReadonlyMap<HostId, HostRecord>;
   readonly clock: Clock;
   readonly appliedIndex: () => LogIndex;
+  /** True if the next entry must have `deletesByIndex`. */
+  readonly beginsToDeleteByIndex: () => boolean;
 }
 
 /** What has become of one proposal. */
@@ -60,7 +62,7 @@ export class EntryFiller {
   }
 
   newDraft(): EntryDraft {
-    return new EntryDraft(this.#isLogged);
+    return new EntryDraft(this.#isLogged, this.#ports.beginsToDeleteByIndex());
   }
 
   /** True if the proposal may join the draft, and the entry then stays within the limit of Raft. */

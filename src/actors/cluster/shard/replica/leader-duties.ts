@@ -7,6 +7,7 @@ import { type Observable, Subscription } from 'rxjs';
 import type { BrokerId, HostId, Millis, ShardId } from '../../../../core/base/ids.ts';
 import { notDone, type Outcome } from '../../../../core/data/cluster/outcome.ts';
 import type { AppliedEntry, HostChange } from '../../../../core/data/model/frame.ts';
+import type { Feature } from '../../../../core/features/control/features.ts';
 import type { LostTime } from '../../../../machines/host-session.ts';
 import { consume } from '../../../../streams/channel.ts';
 import type { Inspector } from '../../../../streams/charts/inspector.ts';
@@ -49,6 +50,8 @@ export interface LeaderPorts extends Pick<RecordDropperPorts, 'filedHosts'>, Pic
   /** The heartbeat interval of agents. */
   readonly heartbeatMs: () => Millis;
   readonly lostTime: () => LostTime;
+  /** True once the cluster has turned on this format. */
+  readonly hasFormat: (format: Feature) => boolean;
 }
 
 export function createLeaderDuties(
@@ -72,6 +75,7 @@ export function createLeaderDuties(
     isFilingBehind: filing.isBehind,
     lastStamp: () => state.lastStamp,
     appliedIndex: () => state.appliedIndex,
+    beginsToDeleteByIndex: () => !state.hosts.deletesByIndex && ports.hasFormat('release-0.8'),
   });
   const { announce } = proposer;
   const hostStates = createHostStates({ ...common, announce });
@@ -145,14 +149,13 @@ function createForget(
 ): Shard['forget'] {
   const { id, self, clock } = ports;
 
-  /** @param isInFiles true for a target that is gone, and has only samples in files. */
+  /** @param isInFiles true if the host has no record, but samples in files. */
   function forget(host: HostId, done: (outcome: Outcome<unknown>) => void, isInFiles = false): void {
     const { serving: leads, leader } = raft.status;
     const refuse = (outcome: Outcome<unknown>) => clock.defer(() => done(outcome));
     if (!leads) return refuse(notDone('UNAVAILABLE', `${self} does not lead shard ${id}`, leader));
     if (!hosts.records.has(host) && !isInFiles) {
-      const filed = hosts.hasDropped ? ports.filedHosts() : Promise.resolve<HostId[]>([]);
-      return void filed.then((all) => {
+      return void ports.filedHosts().then((all) => {
         if (all?.includes(host)) forget(host, done, true);
         else if (all === null) refuse(notDone('UNAVAILABLE', `the history of shard ${id} cannot be read`));
         else refuse(notDone('NOT_FOUND', `there is no host ${JSON.stringify(host)}`));
@@ -163,7 +166,8 @@ function createForget(
       const message = `${host} is ${state}. Only offline hosts can be deleted; stop its agent first`;
       return refuse(notDone('FAILED_PRECONDITION', message));
     }
-    proposer.propose({ rows: [], hosts: [{ host, state }] }, done);
+    const isDeleted = hosts.deletesByIndex || ports.hasFormat('release-0.8');
+    proposer.propose({ rows: [], hosts: [{ host, state, ...(isDeleted && { isDeleted }) }] }, done);
   }
 
   return forget;

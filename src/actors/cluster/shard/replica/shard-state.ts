@@ -82,7 +82,7 @@ class State {
     this.lastStamp = stampMs;
     this.#stamps.note(index, stampMs);
     this.changes.noteEntry(entry);
-    return entry.hosts.map((change) => this.hosts.apply(change, index, stampMs));
+    return this.hosts.apply(entry);
   }
 
   /** Applies the second half of an entry: its rows and its records of samples. */
@@ -128,8 +128,9 @@ class State {
   /** What a snapshot has besides the rows and the samples. */
   parts(): ShardParts {
     const { lastStamp, rowsApplied, samplesApplied, hosts } = this;
+    const { hasDropped, deletesByIndex } = hosts;
     return {
-      totals: { lastStamp, rowsApplied, samplesApplied, hasDropped: hosts.hasDropped },
+      totals: { lastStamp, rowsApplied, samplesApplied, hasDropped, deletesByIndex },
       stamps: [...this.#stamps.marks],
       schemas: this.schemas.all(),
       hosts: [...hosts.records.values()],
@@ -142,7 +143,7 @@ class State {
     this.series.clear();
     this.series = series;
     this.schemas.replace(parts.schemas);
-    this.hosts.replace(parts.hosts, parts.totals.hasDropped === true);
+    this.hosts.replace(parts.hosts, parts.totals);
     this.#stamps.replace(parts.stamps);
     this.lastStamp = parts.totals.lastStamp;
     this.rowsApplied = parts.totals.rowsApplied;

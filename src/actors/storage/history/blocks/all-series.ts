@@ -99,7 +99,7 @@ function gatherMarks(all: readonly SeriesChunks[], blocks: readonly BlockFile[])
   const firsts = new Map<SeriesChunks, Chunk[]>();
   const changed = new Set<Chunk[]>();
   for (const { host, definition, chunks } of all.filter((series) => series.chunks.some(isMarks))) {
-    const owner = cached(firsts, owners.add(host, definition, 0), () => chunks);
+    const owner = cached(firsts, owners.add(host, definition), () => chunks);
     if (owner === chunks) continue;
     const own = chunks.splice(0);
     for (const chunk of own) (isMarks(chunk) ? owner : chunks).push(chunk);

@@ -11,6 +11,7 @@ import {
   type Chunk,
   type ChunkKind,
   damaged,
+  keptPart,
   type Piece,
   PieceReader,
   type Timeline,
@@ -23,6 +24,7 @@ import type { SeriesChunks } from '../../../../core/data/history/found-series.ts
 import { firstAtLeast, type RunDefinition } from '../../../../core/data/history/series-runs.ts';
 import type { HostId, Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
+import { keptFromMs } from '../../../../core/data/model/deletions.ts';
 import { identityOf } from '../../../../core/data/prometheus/selector.ts';
 import { NO_SAMPLES } from '../../../../core/data/series/sorted-samples.ts';
 import { SLICE, type Work } from '../../../../core/base/work.ts';
@@ -64,11 +66,11 @@ export class SeriesTable {
     return this.#byKey.get(this.#keyOf(definition))?.get(host);
   }
 
-  add(host: HostId, definition: RunDefinition, sinceMs: Millis): SeriesChunks {
+  add(host: HostId, definition: RunDefinition): SeriesChunks {
     const byHost = cached(this.#byKey, this.#keyOf(definition), () => new Map());
     const known = byHost.get(host);
     if (known !== undefined) return known;
-    const added = { host, definition, sinceMs, chunks: [], recent: NO_SAMPLES };
+    const added = { host, definition, chunks: [], recent: NO_SAMPLES };
     byHost.set(host, added);
     this.all.push(added);
     return added;
@@ -113,11 +115,13 @@ export class BlockRead {
     }
   }
 
-  /** Visits the chunks that have a time in the range, or times on both sides of it. */
+  /** Visits the chunks that have a time in the range, or times on both sides of it. It skips those that are deleted. */
   async scan(block: BlockFile, filter: SeriesFilter, visit: VisitRow): Promise<void> {
     const directory = await this.directory(block);
     if (directory === null) return;
-    const sinces = directory.hosts.map((host) => Math.max(filter.sinceOf(host) ?? NO_HOST, filter.startMs));
+    const sinces = directory.hosts.map((host) =>
+      Math.max(filter.sinceOf(host) ?? NO_HOST, filter.startMs, keptFromMs(block, host)),
+    );
     if (sinces.every((sinceMs) => sinceMs === NO_HOST)) return;
     const wanted = await runPaced(wantedMetrics(directory, filter), this.pace);
     const hasWanted = ({ firstMetric, lastMetric }: PagePlace) =>
@@ -161,17 +165,12 @@ export class BlockRead {
     for (const block of blocks) {
       if (table.all.length > seriesMax) break;
       await this.scan(block, filter, (host, definition, page, row) => {
-        const series = table.add(host, definition, filter.sinceOf(host) ?? 0);
+        const series = table.add(host, definition);
         const timeline = page.timelines[page.timelineNumbers[row] ?? 0] as Timeline;
         const offset = page.offsets[row] ?? 0;
         if (timeline.lastMs >= (series.chunks.at(-1)?.timeline.lastMs ?? 0)) series.definition = definition;
-        series.chunks.push({
-          block,
-          kind: page.kinds[row] as ChunkKind,
-          offset,
-          length: (page.offsets[row + 1] ?? 0) - offset,
-          timeline,
-        });
+        const length = (page.offsets[row + 1] ?? 0) - offset;
+        series.chunks.push(keptPart({ block, kind: page.kinds[row] as ChunkKind, offset, length, timeline }, host));
       });
     }
     return table;

@@ -33,8 +33,8 @@ function remembering<Key>(
 }
 
 export function filterOf(tests: Tests, hosts: readonly SelectedHost[], startMs: Millis, endMs: Millis): SeriesFilter {
-  const sinces = new Map(hosts.map(({ host, sinceMs }) => [host, sinceMs]));
-  return { ...tests, sinceOf: (host) => sinces.get(host), startMs, endMs };
+  const wanted = new Set(hosts.map(({ host }) => host));
+  return { ...tests, sinceOf: (host) => (wanted.has(host) ? startMs : undefined), startMs, endMs };
 }
 
 /** A query asks each shard with the same selector. */
@@ -66,11 +66,10 @@ export const metricTests = (metrics: readonly string[], field?: string): Tests =
 /** Adds the wanted samples of these entries to the series of the table. @param entries in the order of the log. */
 export function* addRecent(table: SeriesTable, entries: readonly HostEntry[], filter: SeriesFilter): Work<void> {
   for (const run of yield* recentRuns(entries)) {
-    const sinceMs = filter.sinceOf(run.host);
-    if (sinceMs === undefined) continue;
-    const samples = between(run, Math.max(sinceMs, filter.startMs), filter.endMs);
+    if (filter.sinceOf(run.host) === undefined) continue;
+    const samples = between(run, filter.startMs, filter.endMs);
     if (samples.times.length === 0 || !(yield* resolved(filter.series(run.definition)))) continue;
-    const series = table.add(run.host, run.definition, sinceMs);
+    const series = table.add(run.host, run.definition);
     series.definition = run.definition;
     series.recent = overlaid(series.recent, samples);
     yield 100;

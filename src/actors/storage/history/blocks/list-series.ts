@@ -3,7 +3,8 @@ import type { SeriesDefinition } from '../../../../core/data/model/frame.ts';
 import type { FoundSeries, TooMany } from '../../../../core/data/history/found-series.ts';
 import type { StoredMetric } from '../../../../core/data/blocks/stored-definitions.ts';
 import { cached } from '../../../../core/base/cached.ts';
-import type { HostId, Millis } from '../../../../core/base/ids.ts';
+import type { HostId } from '../../../../core/base/ids.ts';
+import { keptFromMs } from '../../../../core/data/model/deletions.ts';
 import { Texts } from '../../../../core/data/series/texts.ts';
 import { each, mapped } from '../../../../core/base/work.ts';
 import { runPaced } from '../../../../streams/run-work.ts';
@@ -33,7 +34,7 @@ export async function listSeries(
     const rest = texts === null || isFull() ? blocks : await addWholeBlocks({ read, filter, query }, blocks, texts);
     for (const block of rest) {
       if (isFull()) break;
-      if (texts === null) await read.scan(block, filter, (host, definition) => table.add(host, definition, 0));
+      if (texts === null) await read.scan(block, filter, (host, definition) => table.add(host, definition));
       else await addTexts({ read, filter, query }, block, texts);
     }
   }
@@ -107,9 +108,9 @@ async function addWholeBlocks(listing: Listing, blocks: readonly TimedBlock[], t
   for (const block of blocks) {
     const hosts = (await read.directory(block))?.hosts;
     const isWithin = block.fromMs >= filter.startMs && block.toMs <= filter.endMs;
-    const hasAllSince = (ms: Millis) => hosts?.every((host) => (filter.sinceOf(host) ?? ms + 1) <= ms) === true;
-    if (isWithin && hasAllSince(block.fromMs)) whole.push(block);
-    else (hasAllSince(block.toMs) ? cut : rest).push(block);
+    const isWanted = (host: HostId) => filter.sinceOf(host) !== undefined && keptFromMs(block, host) <= block.fromMs;
+    if (hosts?.every(isWanted) !== true) rest.push(block);
+    else (isWithin ? whole : cut).push(block);
     await read.pace(20 + 5 * (hosts?.length ?? 0));
   }
   await addKept(listing, whole, texts);

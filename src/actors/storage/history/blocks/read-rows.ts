@@ -82,7 +82,7 @@ function filterFor({ host, metrics, group, startMs, endMs }: HistoryRead): Serie
   const tests = metricTests(metrics);
   const series = (definition: RunDefinition) =>
     (group === undefined || isInGroup(identityHash(definition.series), group)) && tests.series(definition);
-  return filterOf({ ...tests, series }, [{ host, sinceMs: startMs }], startMs, endMs);
+  return filterOf({ ...tests, series }, [{ host }], startMs, endMs);
 }
 
 const withSamplesOnly = (series: SeriesChunks): SeriesChunks => ({ ...series, chunks: measuredChunks(series) });

@@ -18,6 +18,7 @@ import { minuteOf, type Minutes, withRanges } from '../../../../core/data/histor
 import type { SeriesChunks } from '../../../../core/data/history/found-series.ts';
 import {
   asRollups,
+  deletionCuts,
   expiredThrough,
   isIn,
   isLasting,
@@ -156,7 +157,7 @@ class Reduction {
       return checked({ series, chunks: measuredChunks(series), sampled: null });
     }
     const cuts = [startMs, beforeMs].filter((time) => time % MINUTE_MS !== 0);
-    const ranges = [...cuts, ...(series.sinceMs > 0 ? [series.sinceMs] : [])].map((time) => [time, time] as const);
+    const ranges = [...cuts.map((time) => [time, time] as const), ...deletionCuts(chunks)];
     const { times } = series.recent;
     if (times.length > 0) ranges.push([times[0] ?? 0, times.at(-1) ?? 0]);
     // Earlier releases wrote a mark without those for the rest of its minute.
@@ -180,10 +181,10 @@ class Reduction {
   }
 
   *#add({ series, sampled, chunks: planned }: Planned, loaded: LoadedChunks): Work<void> {
-    const { host, definition, sinceMs } = series;
+    const { host, definition } = series;
     const { fn, startMs } = this.#query.request;
     const endMs = endOf(this.#query) - 1;
-    const within = (all: TimesAndValues) => between(all, Math.max(startMs, sinceMs), endMs);
+    const within = (all: TimesAndValues) => between(all, startMs, endMs);
     if (sampled === null) {
       const samples = within(yield* measuredSamples(this.#samples, loaded, { ...series, chunks: planned }, endMs));
       if (samples.times.length > 0) yield* this.cells.addSamples(this.#take(host, definition.series), samples);
@@ -200,7 +201,7 @@ class Reduction {
     );
     const samples = within(withLater(overlaid(rolledUp, others), overlaid(samplesIn(marks, sampled), series.recent)));
     const [fromMs, toMs] = minutesOf(this.#query);
-    const spans = [...spansOf(rollups, without(sampled, Math.max(fromMs, sinceMs), toMs + 1), asRollups(samples))];
+    const spans = [...spansOf(rollups, without(sampled, fromMs, toMs + 1), asRollups(samples))];
     if (spans.length > 0) yield* this.cells.addSpans(this.#take(host, definition.series), spans);
   }
 }

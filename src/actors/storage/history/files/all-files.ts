@@ -3,6 +3,8 @@ import { cached } from '../../../../core/base/cached.ts';
 import { hasCode, VedetteError } from '../../../../core/base/errors.ts';
 import type { ShardId } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
+import { NO_DELETIONS } from '../../../../core/data/model/deletions.ts';
+import type { Replica } from '../history-store.ts';
 import { createActiveReads } from '../../../cluster/shard/active-reads.ts';
 import type { HistoryFolder } from './history-folder.ts';
 import { blocksRoot, shardsIn } from './level-directory.ts';
@@ -14,13 +16,21 @@ export interface FilesInUse {
   readonly end: () => void;
 }
 
+const WITHOUT_LOG: Replica = { deletions: () => NO_DELETIONS, appliedIndex: Number.POSITIVE_INFINITY };
+
 export class AllFiles {
   readonly #shards = new Map<ShardId, ShardFiles>();
   readonly #readers = createActiveReads();
   readonly #ports: ShardFilesPorts;
+  /** See `HistoryStore.follow`. */
+  replicaOf: (shard: ShardId) => Replica | undefined = () => WITHOUT_LOG;
 
-  constructor(ports: Omit<ShardFilesPorts, 'afterReads'>) {
-    this.#ports = { ...ports, afterReads: (act) => this.#readers.afterCurrentReads(act) };
+  constructor(ports: Omit<ShardFilesPorts, 'afterReads' | 'replicaOf'>) {
+    this.#ports = {
+      ...ports,
+      afterReads: (act) => this.#readers.afterCurrentReads(act),
+      replicaOf: (shard) => this.replicaOf(shard),
+    };
   }
 
   of(shard: ShardId): ShardFiles {

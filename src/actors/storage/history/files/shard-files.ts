@@ -4,12 +4,19 @@
 import { type HistoryFile, overlaps, type Part } from '../../../../core/data/history/files.ts';
 import { rangeText, timesOfFiles } from '../../../../core/data/history/gaps.ts';
 import type { LogIndex, Millis, ShardId } from '../../../../core/base/ids.ts';
+import { type Deletions, NO_DELETIONS } from '../../../../core/data/model/deletions.ts';
 import type { Crc32c } from '../../../../core/data/raft-log/log-format.ts';
 import { MINUTE_MS } from '../../../../core/base/text/units.ts';
 import type { Disk } from '../../../base/stores/disk/disk.ts';
-import { FileListStore } from './file-list.ts';
+import { FileListStore, type NotedDeletions } from './file-list.ts';
 import { HistoryFolder, type StoredFile } from './history-folder.ts';
-import { HISTORY_LEVELS as LEVELS, type HistoryLevel, type PartCopy, type ShardProgress } from '../history-store.ts';
+import {
+  HISTORY_LEVELS as LEVELS,
+  type HistoryLevel,
+  type PartCopy,
+  type Replica,
+  type ShardProgress,
+} from '../history-store.ts';
 import { LevelDirectory } from './level-directory.ts';
 
 export interface ShardFilesPorts {
@@ -23,6 +30,8 @@ export interface ShardFilesPorts {
   readonly logStart?: LogIndex;
   /** Calls a function once the running queries have ended. */
   readonly afterReads: (act: () => void) => void;
+  /** See `HistoryStore.follow`. */
+  readonly replicaOf?: (shard: ShardId) => Replica | undefined;
   readonly warn: (message: string) => void;
 }
 
@@ -36,10 +45,14 @@ export class ShardFiles implements ShardProgress {
   readonly hadList: boolean;
   readonly #list: FileListStore;
   readonly #warn: (message: string) => void;
+  readonly #replica: () => Replica | undefined;
+  #noted: NotedDeletions | undefined;
   #through: LogIndex;
   #isCopying: boolean;
 
-  constructor(shard: ShardId, { disk, directory, lists, hasSizeLimit, logStart, afterReads, warn }: ShardFilesPorts) {
+  constructor(shard: ShardId, ports: ShardFilesPorts) {
+    const { disk, directory, lists, hasSizeLimit, logStart, afterReads, warn } = ports;
+    this.#replica = () => ports.replicaOf?.(shard);
     this.#warn = warn;
     this.#list = new FileListStore(disk, `${lists}/shard-${shard}`);
     const list = this.#list.read(warn);
@@ -58,6 +71,7 @@ export class ShardFiles implements ShardProgress {
     raw.files = raw.files.filter((file) => !interrupted.includes(file));
 
     this.hadList = list !== null;
+    this.#noted = list?.deleted;
     this.#through = list?.through ?? 0;
     this.#isCopying = list?.isCopying ?? false;
     // The list names the oldest files. Without it, only the absence of a marker shows that retention has not removed any.
@@ -87,6 +101,24 @@ export class ShardFiles implements ShardProgress {
 
   get settledThrough(): LogIndex {
     return Math.max(this.#through, this.storedThrough);
+  }
+
+  deletions(): Deletions {
+    return this.#replica()?.deletions() ?? this.#noted?.deletions ?? NO_DELETIONS;
+  }
+
+  /** The last entry up to which `deletions` has all. The files may be ahead of it, after a restart or a copy. */
+  deletionsKnownThrough(): LogIndex {
+    return this.#replica()?.appliedIndex ?? 0;
+  }
+
+  noteDeletions(): void {
+    const deletions = this.deletions();
+    const through = this.deletionsKnownThrough();
+    // After a restart, the replica has not applied its log yet.
+    if (deletions === (this.#noted?.deletions ?? NO_DELETIONS) || through < (this.#noted?.through ?? 0)) return;
+    this.#noted = { through, deletions };
+    void this.trySave();
   }
 
   /** The files of the parts that are stored. */
@@ -183,6 +215,7 @@ export class ShardFiles implements ShardProgress {
       folder.remove(folder.files);
       folder.missing.clear();
     }
+    this.#noted = undefined;
     this.#through = 0;
     this.#isCopying = false;
     void this.trySave();
@@ -209,6 +242,7 @@ export class ShardFiles implements ShardProgress {
       isCopying: this.#isCopying,
       raw: names('raw'),
       minute: names('minute'),
+      deleted: this.#noted,
     }));
   }
 }

@@ -12,6 +12,7 @@ import {
   type Chunk,
   type ChunkKind,
   damaged,
+  keptPart,
   PAGE_ROWS_MAX,
   type Piece,
   PieceReader,
@@ -99,17 +100,13 @@ export class BlockPages {
   }
 
   chunk(number: number): Chunk {
-    const { block, page } = this.open(pageOf(number));
+    const { block, page, directory } = this.open(pageOf(number));
     const row = number % PAGE_ROWS_MAX;
     const offset = page.offsets[row] ?? 0;
     const timeline = page.timelines[page.timelineNumbers[row] ?? 0] as Timeline;
-    return {
-      block,
-      kind: page.kinds[row] as ChunkKind,
-      offset,
-      length: (page.offsets[row + 1] ?? 0) - offset,
-      timeline,
-    };
+    const length = (page.offsets[row + 1] ?? 0) - offset;
+    const host = directory.hosts[page.hosts[row] ?? 0] as HostId;
+    return keptPart({ block, kind: page.kinds[row] as ChunkKind, offset, length, timeline }, host);
   }
 
   open(number: number): OpenPage {

@@ -40,9 +40,12 @@ export class BlockRows {
   }
 
   countOf(table: Table, number: number): number {
-    const { kind, timeline } = this.#pages.chunk(number);
+    const { kind, timeline, keptFromMs } = this.#pages.chunk(number);
+    if (keptFromMs !== undefined && keptFromMs > timeline.lastMs) return 0;
     const isAsStored =
-      (table === 'samples' || kind === ROLLUPS) && !this.#corrections.hasMarks(this.#pages.nameOf(number), timeline);
+      keptFromMs === undefined &&
+      (table === 'samples' || kind === ROLLUPS) &&
+      !this.#corrections.hasMarks(this.#pages.nameOf(number), timeline);
     return isAsStored ? timeline.count : (this.columnsOf(table, number)[0]?.length ?? 0);
   }
 

@@ -2,9 +2,10 @@
 //
 // Invariants
 //   1. No log entry is in two files of a folder, except between the rename of a new file and the removal of those that it replaces.
-//   2. A file is replaced only by one that has all its rows. So the folder keeps what has expired at the broker.
+//   2. A file is replaced only by one that has all its rows, except deleted ones. So the folder keeps what has expired at the broker.
 //   3. A file with a replaced value is written again before the one with the mark. So an interrupted run misses no correction.
 import { copyFileSync, rmSync } from 'node:fs';
+import type { ShardId } from '../../../../core/base/ids.ts';
 import { MINUTE_MS } from '../../../../core/base/text/units.ts';
 import { hasCode, VedetteError } from '../../../../core/base/errors.ts';
 import { type PlannedCopy, planCopies } from '../../../../core/data/history/copy-plan.ts';
@@ -43,6 +44,9 @@ export interface ExportJob extends PlannedCopy<ListedFile> {
   near(): ListedFile[];
 }
 
+export const exportFolder = (target: string, level: HistoryLevel, shard: ShardId): string =>
+  `${target}/${level}/shard-${shard}`;
+
 const isWithin = (inner: Part, outer: Part): boolean => inner.first >= outer.first && inner.last <= outer.last;
 
 /** Leaves out the samples of a part if one of its two blocks is missing, because the file would look complete. */
@@ -57,7 +61,7 @@ export function jobsOf(listed: ListedShard, target: string): ExportJob[] {
     ].map((file) => ({
       ...file,
       level,
-      folder: `${target}/${level}/shard-${listed.shard}`,
+      folder: exportFolder(target, level, listed.shard),
       near: () =>
         LEVELS.flatMap(blocksOf).filter((block) => mayHave(block, file.fromMs - MINUTE_MS, file.toMs + MINUTE_MS)),
     })),

@@ -1,10 +1,11 @@
-// Joins files into one, and keeps their sort order: by metric, labels and host, then by time.
+// Joins files into one, or takes hosts out of one. Both keep the sort order: by metric, labels and host, then by time.
 import type { DuckDBConnection } from '@duckdb/node-api';
 import type { WrittenFile } from '../../../../core/data/blocks/block-writer.ts';
 import { joinRuns } from '../../../../core/data/history/series-runs.ts';
+import type { HostId } from '../../../../core/base/ids.ts';
 import { KEYS } from './load.ts';
 import { marksIn, packMarks, unpackMarks } from './marks.ts';
-import { filesOf } from './database.ts';
+import { ask, filesOf, quoted } from './database.ts';
 import { storedRows } from './short-values.ts';
 import { copyTo, makeRoomForLabels } from './write-files.ts';
 
@@ -25,4 +26,21 @@ export async function joinFiles(
      create temp table sorted as from unsorted order by ${key}; drop table unsorted`,
   );
   return copyTo(connection, 'from sorted', path, packMarks(joinRuns(packed.flatMap(unpackMarks))));
+}
+
+/** Writes a file without the rows and marks of these hosts. Returns null, and writes nothing, if it has none. */
+export async function copyWithout(
+  connection: DuckDBConnection,
+  source: string,
+  hosts: readonly HostId[],
+  path: string,
+): Promise<WrittenFile | null> {
+  const rows = filesOf([source]);
+  const isOfHosts = `host in (${hosts.map(quoted).join(', ')})`;
+  const marks = (await marksIn(connection, [source])).flatMap(unpackMarks);
+  const keptMarks = marks.filter(({ host }) => !hosts.includes(host));
+  const [count] = (await ask(connection, `select count(*)::double from ${rows} where ${isOfHosts}`)).numbers(0);
+  if (count === 0 && keptMarks.length === marks.length) return null;
+  await makeRoomForLabels(connection, rows);
+  return copyTo(connection, `from ${rows} where not ${isOfHosts}`, path, packMarks(keptMarks));
 }

@@ -15,7 +15,7 @@ import {
 import type { ShardId } from '../../../../core/base/ids.ts';
 import { asBlockName } from '../../../../core/migrations/parquet-names.ts';
 import type { Disk } from '../../../base/stores/disk/disk.ts';
-import { FileListStore } from '../files/file-list.ts';
+import { type FileList, FileListStore } from '../files/file-list.ts';
 import { blocksRoot, shardsIn } from '../files/level-directory.ts';
 import { markedIn } from '../files/missing-files.ts';
 import { historyDirectories } from '../files/shard-files.ts';
@@ -43,8 +43,7 @@ export interface OldFolder {
 
 export interface OldShard extends Readonly<Record<HistoryLevel, OldFolder>> {
   readonly shard: ShardId;
-  /** The names in the shard's list of files. */
-  readonly listed: Readonly<Record<HistoryLevel, readonly string[]>> | null;
+  readonly listed: FileList | null;
 }
 
 const MARKER = /\.(?:damaged|accepted|expired)$/;

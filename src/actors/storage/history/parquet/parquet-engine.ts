@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import type { DuckDBConnection } from '@duckdb/node-api';
 import type { WrittenFile } from '../../../../core/data/blocks/block-writer.ts';
 import type { BlockFile } from '../../../../core/data/blocks/format.ts';
+import type { HostId } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
 import { createNodeDisk } from '../../../base/stores/disk/node-disk.ts';
 import { blockTools } from '../blocks/node-tools.ts';
@@ -11,7 +12,7 @@ import type { HistoryLevel } from '../history-store.ts';
 import { checkFile } from './check-files.ts';
 import { copyBlocks } from './copy.ts';
 import { openDatabase } from './database.ts';
-import { joinFiles } from './join-files.ts';
+import { copyWithout, joinFiles } from './join-files.ts';
 
 export interface ExportEngine {
   /**
@@ -26,6 +27,8 @@ export interface ExportEngine {
   ): Promise<WrittenFile>;
   /** See `joinFiles`. */
   join(earlier: readonly string[], newer: string, path: string): Promise<WrittenFile>;
+  /** See `copyWithout`. */
+  copyWithout(source: string, hosts: readonly HostId[], path: string): Promise<WrittenFile | null>;
 }
 
 /** Runs `act` with a database of its own, and so with its own limit of memory. @param temporary see `openDatabase`. */
@@ -51,6 +54,10 @@ export function createParquetEngine(temporary: string): ExportEngine {
     async join(earlier, newer, path) {
       for (const source of earlier) await checkFile(source);
       return withDatabase(temporary, (connection) => joinFiles(connection, earlier, newer, path));
+    },
+    async copyWithout(source, hosts, path) {
+      await checkFile(source);
+      return withDatabase(temporary, (connection) => copyWithout(connection, source, hosts, path));
     },
     copy: (level, blocks, path, near) =>
       withDatabase(temporary, (connection) => copyBlocks(ports, connection, level, blocks, path, near)),
