@@ -5,7 +5,7 @@
 import { HOUR_MS } from '../../../src/core/base/text/units.ts';
 import { createRandom, type Random } from '../../../src/streams/random.ts';
 import { pick } from '../draw.ts';
-import { QUIRKS } from '../format/workload.ts';
+import { type Quirk, QUIRKS } from '../format/workload.ts';
 import { drawAcknowledgements, drawAlerts } from './draw-alerts.ts';
 
 /** The fields of a file, as YAML gives them. */
@@ -147,6 +147,11 @@ export function drawLife(seed: number): Life {
   const hosts = random.integer(1, 2);
   const hasRedis = random.next() < 0.1;
   const hasTargets = random.fork('targets').next() < 0.25;
+  /** Each of these quirks has its own random numbers, so that a new one changes only the lives that get it. */
+  const rare: Partial<Record<Quirk, boolean>> = {
+    targets: hasTargets,
+    deletions: random.fork('deletions').next() < 0.3,
+  };
   const hasAlerts = random.fork('alert-model').next() < 0.5;
   const hasInhibitions = random.fork('has-inhibitions').next() < 0.3;
   const [past, pastEvery] = pick(random, [
@@ -178,7 +183,7 @@ export function drawLife(seed: number): Life {
       metrics: random.integer(1, 2),
       past,
       'past-every': pastEvery,
-      untidy: QUIRKS.filter((quirk) => (quirk === 'targets' ? hasTargets : random.next() < 0.6)),
+      untidy: QUIRKS.filter((quirk) => rare[quirk] ?? random.next() < 0.6),
     },
     ...(hasInhibitions ? drawAlerts(random.fork('inhibitions')) : {}),
     for: `${FOR_MS / 1000}s`,

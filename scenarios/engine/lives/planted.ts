@@ -1,6 +1,6 @@
 // Known bugs of the whole product, which random lives must find. Each is wrapped around the history or the shards of a simulated broker.
 import type { Broker } from '../../../src/actors/broker/broker.ts';
-import type { HistoryStore } from '../../../src/actors/storage/history/history-store.ts';
+import type { HistoryStore, Replica } from '../../../src/actors/storage/history/history-store.ts';
 import type { Shard } from '../../../src/actors/cluster/shard/shard.ts';
 import type { SeriesDefinition } from '../../../src/core/data/model/frame.ts';
 import type { FiledSamples, FiledSeries, FoundSamples } from '../../../src/core/data/history/found-series.ts';
@@ -39,6 +39,13 @@ function overlookLateSamples(broker: Broker, clock: Clock): void {
   });
 }
 
+function deletingByTime(replica: Replica | undefined): Replica | undefined {
+  if (replica === undefined) return undefined;
+  const always = [{ index: Number.MAX_SAFE_INTEGER }];
+  const deletions = new Map(Array.from(replica.deletions().keys(), (host) => [host, always]));
+  return { appliedIndex: replica.appliedIndex, deletions: () => deletions };
+}
+
 /** Another definition with the same labels in PromQL. */
 function disguised(definition: SeriesDefinition): SeriesDefinition {
   const { __name__: metric = '', ...labels } = labelsOf(definition);
@@ -75,6 +82,13 @@ export const worldBugs = {
     aroundHistory: (store: HistoryStore): HistoryStore => ({
       ...store,
       tidy: (now, latestMs = now) => store.tidy(latestMs, latestMs),
+    }),
+  },
+  /** The files hide all old samples of a host that was deleted, also those that came afterwards. */
+  deletionByTime: {
+    aroundHistory: (store: HistoryStore): HistoryStore => ({
+      ...store,
+      follow: (replicaOf) => store.follow((shard) => deletingByTime(replicaOf(shard))),
     }),
   },
   /** Late samples do not change the steps that a broker has kept. */

@@ -56,8 +56,10 @@ export function startExaminer(stage: Stage, model: Model, random: Random): Exami
   let from: Millis = 0;
   let timer: { cancel(): void } | null = null;
 
-  const declared = (): Series[] => [...model.series.values()].filter(({ metric }) => metric.startsWith(PREFIX));
-  const series = (): Series[] => declared().filter(({ samples }) => samples.length > 0);
+  const declared = (moment: Millis): Series[] =>
+    model.seriesAt(moment).filter(({ metric }) => metric.startsWith(PREFIX));
+  /** With the samples that were deleted: questions ask for their times, too, and a subscriber may have got them. */
+  const series = (): Series[] => declared(Number.NEGATIVE_INFINITY).filter(({ samples }) => samples.length > 0);
 
   function count(kind: keyof typeof compared, comparison: Comparison, where: string): void {
     compared[kind] += comparison.compared;
@@ -74,7 +76,7 @@ export function startExaminer(stage: Stage, model: Model, random: Random): Exami
       others[answer.incomplete === null ? 'complete' : 'incomplete']++;
       // An acknowledgement at the very moment of the question may have come after it.
       const moment = askedAt - (question.isEventual ? EVENTUAL_MS : 0.001);
-      if (answer.incomplete === null) count(question.kind, answer.check(declared(), moment), where);
+      if (answer.incomplete === null) count(question.kind, answer.check(declared(moment), moment), where);
       return answer.incomplete;
     } catch (error) {
       if (error instanceof VedetteError && REFUSALS.includes(error.code)) others.refused++;

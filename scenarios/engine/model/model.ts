@@ -52,10 +52,14 @@ export interface Series extends SeriesName {
 
 export interface Model {
   readonly series: ReadonlyMap<string, Series>;
+  /** The series for an answer that covers this moment. If a host was deleted since, all its samples are unknown. */
+  seriesAt(moment: Millis): Series[];
   /** Notes series that a row has, perhaps without a value. Lists of series may have them. */
   declare(names: readonly SeriesName[]): void;
   /** Notes one attempt to send samples. @returns the function to call if they are acknowledged. */
   send(samples: readonly SentSample[]): () => void;
+  /** Notes an attempt to delete a host, while nothing is sent for it. @returns the function to call if it is acknowledged. */
+  delete(host: string): () => void;
 }
 
 export const labelsText = (labels: Labels): string =>
@@ -72,9 +76,32 @@ export const isNumber = (value: Value): value is number => value !== 'stale' && 
 /** True if an answer that covers everything acknowledged by this moment has the last value of the sample. */
 export const isLastKnown = ({ ackedAt, isRace }: Sample, moment: Millis): boolean => ackedAt <= moment && !isRace;
 
+interface Deletion {
+  readonly host: string;
+  ackedAt: Millis;
+  /** The samples that it has removed, by the keys of their series. */
+  readonly removed: Map<string, readonly Sample[]>;
+}
+
+const UNKNOWN = { storedAt: Number.POSITIVE_INFINITY, ackedAt: Number.POSITIVE_INFINITY, isRace: true };
+
+/** Each sample of the result may be there or not, with any of the values that were sent for its time. */
+function withRemoved(series: Series, deletions: readonly Deletion[]): Series {
+  const own = deletions.filter(({ host }) => host === series.host);
+  if (own.length === 0) return series;
+  const byTime = new Map<Millis, Sample>();
+  for (const sample of [...own.flatMap(({ removed }) => removed.get(series.key) ?? []), ...series.samples]) {
+    const { values = [], sends = 0 } = byTime.get(sample.time) ?? {};
+    const all = { values: [...values, ...sample.values], sends: sends + sample.sends };
+    byTime.set(sample.time, { ...sample, ...UNKNOWN, ...all });
+  }
+  return { ...series, samples: [...byTime.values()].sort((a, b) => a.time - b.time) };
+}
+
 export function createModel(clock: Clock): Model {
   const series = new Map<string, Series>();
   const byName = new WeakMap<SeriesName, Series>();
+  const deletions: Deletion[] = [];
 
   function seriesOf(name: SeriesName): Series {
     const key = keyOf(name.host, name.metric, name.labels);
@@ -106,8 +133,28 @@ export function createModel(clock: Clock): Model {
     return sample;
   }
 
+  function remove(deletion: Deletion): void {
+    deletion.ackedAt = clock.monotonic();
+    for (const { host, key, samples } of series.values()) {
+      if (host !== deletion.host) continue;
+      const removed = samples.splice(0);
+      deletion.removed.set(key, removed);
+      // A request without an answer may still arrive.
+      for (const sample of removed) if (sample.unanswered > 0) samples.push({ ...sample, ...UNKNOWN });
+    }
+  }
+
   return {
     series,
+    seriesAt(moment) {
+      const later = deletions.filter(({ ackedAt }) => ackedAt > moment);
+      return Array.from(series.values(), (one) => withRemoved(one, later));
+    },
+    delete(host) {
+      const deletion = { host, ackedAt: Number.POSITIVE_INFINITY, removed: new Map() };
+      deletions.push(deletion);
+      return () => remove(deletion);
+    },
     declare: (names) => names.forEach((name) => cached(byName, name, seriesOf)),
     send(sent) {
       const samples = sent.map(note);

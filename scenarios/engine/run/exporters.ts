@@ -1,7 +1,5 @@
 // The exporters of a scenario. Each is scraped at an interval, and its samples go to a broker by remote write, as Prometheus sends them:
 // one request at a time, again and again until it is answered.
-import protobuf from 'protobufjs/minimal.js';
-import { compressSnappy } from '../../../src/actors/base/stores/snappy.ts';
 import { cached } from '../../../src/core/base/cached.ts';
 import type { Millis } from '../../../src/core/base/ids.ts';
 import { hostIdFrom } from '../../../src/core/base/instances.ts';
@@ -12,6 +10,8 @@ import { sleep } from '../../../src/streams/time/sleep.ts';
 import { pick } from '../draw.ts';
 import type { Scenario } from '../format/scenario.ts';
 import { isNumber, type Labels, type Model, type SentSample, type SeriesName } from '../model/model.ts';
+import { startDeletedTarget } from './deleted-target.ts';
+import { encodeWrite } from './encode-write.ts';
 import { chancesOf, createReadings, pastTimes, type Reading } from './readings.ts';
 import { askStatus, type Stage } from './stage.ts';
 import { eventually } from './waiting.ts';
@@ -52,15 +52,17 @@ export async function startExporters(
   model: Model | null,
   random: Random,
 ): Promise<Exporter[]> {
-  const { exporters } = scenario.workload;
-  for (const broker of exporters === 0 ? [] : stage.brokers)
+  const { exporters, untidy } = scenario.workload;
+  const deletes = untidy.includes('deletions');
+  for (const broker of exporters === 0 && !deletes ? [] : stage.brokers)
     await eventually(stage.clock, FORMATS_MS, async () => {
       const { formats } = await askStatus({ ...stage, brokers: [broker] });
-      return formats?.enabled.includes('samples') === true;
+      return formats?.enabled.includes(deletes ? 'release-0.8' : 'samples') === true;
     });
-  return Array.from({ length: exporters }, (_, number) =>
+  const all = Array.from({ length: exporters }, (_, number) =>
     startExporter(stage, number, scenario, model, random.fork(`exporter/${number}`)),
   );
+  return deletes ? [...all, startDeletedTarget(stage, scenario.forMs, model, random.fork('deletions'))] : all;
 }
 
 /** Returns a function that gives the samples of the next scrape. */
@@ -179,24 +181,4 @@ function startExporter(
       clock.revoke();
     },
   };
-}
-
-/** A WriteRequest of remote write 1.0. It is written by hand, because JavaScript cannot keep the bits of a stale marker in a number. */
-export function encodeWrite(request: Request): Uint8Array {
-  const bySeries = new Map<SeriesName, SentSample[]>();
-  for (const sample of request) cached(bySeries, sample.series, () => []).push(sample);
-  const writer = protobuf.Writer.create();
-  for (const [{ promql }, samples] of bySeries) {
-    writer.uint32(10).fork();
-    for (const [name, value] of Object.entries(promql).sort(([a], [b]) => (a < b ? -1 : 1)))
-      writer.uint32(10).fork().uint32(10).string(name).uint32(18).string(value).ldelim();
-    for (const { time, value } of samples) {
-      writer.uint32(18).fork().uint32(9);
-      if (value === 'stale') writer.fixed32(2).fixed32(0x7ff0_0000);
-      else writer.double(value);
-      writer.uint32(16).int64(time).ldelim();
-    }
-    writer.ldelim();
-  }
-  return compressSnappy(writer.finish());
 }

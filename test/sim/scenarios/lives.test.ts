@@ -11,12 +11,13 @@ import { loadScenario } from '../../../scenarios/engine/run-files.ts';
 import { simulate } from '../../../scenarios/engine/world/simulate.ts';
 import { readYaml } from '../../../scenarios/engine/yaml-file.ts';
 
-/** The first seed that finds each bug. Without the bug, these seeds pass. */
+/** A seed that finds each bug. Without the bug, these seeds pass. */
 const FOUND_BY: Readonly<Record<WorldBug, number>> = {
   doubledSeries: 2,
   thinnedSamples: 2,
   deletingClock: 23,
   outdatedSteps: 3,
+  deletionByTime: 62,
 };
 
 // one-life.test.ts has seed 2.
@@ -32,6 +33,11 @@ for (const bug of ['doubledSeries', 'thinnedSamples', 'outdatedSteps'] as const)
     const { failure } = await fuzzLife(FOUND_BY[bug], { bug, shrinkRuns: 0 });
     assert.match(failure?.rule ?? 'nothing', 'promql');
   });
+
+test(`seed ${FOUND_BY.deletionByTime} finds a deletion that hides a later backlog`, async () => {
+  const { failure } = await fuzzLife(FOUND_BY.deletionByTime, { bug: 'deletionByTime', shrinkRuns: 0 });
+  assert.match(failure?.message ?? 'nothing', 'deleted-1');
+});
 
 test('a life that finds deletingClock is shrunk to a file that fails in the same way', async () => {
   const { failure } = await fuzzLife(FOUND_BY.deletingClock, { bug: 'deletingClock', shrinkRuns: 12 });
