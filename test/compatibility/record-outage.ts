@@ -17,7 +17,7 @@ const { createWorld } = await importFrom<Worlds>(checkout, 'scenarios/engine/wor
 const { parseRuleFile } = await importFrom<RuleFiles>(checkout, 'src/cli/manage/alerts/rule-file.ts');
 
 const RULES = {
-  'redis-connections-full': { threshold: 0.5 },
+  'redis-connections-full': { threshold: 0.5, for: '2m' },
   'redis-saving-fails': { promql: 'own_saving_works == 0', for: '30s', severity: 'critical' },
   'nginx-down': { off: true },
   // It makes the same comparison on the same metric as postgresql-down, and is as urgent.
