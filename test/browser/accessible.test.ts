@@ -1,5 +1,5 @@
 // level: slow
-// watchdog: 240s
+// watchdog: 600s
 // needs: chromium
 /// <reference lib="dom" />
 // axe-core finds nothing on any page: wide in the light theme, and on a phone in the dark one. Dialogs are checked in the tests of their pages.

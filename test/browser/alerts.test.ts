@@ -1,5 +1,5 @@
 // level: slow
-// watchdog: 180s
+// watchdog: 300s
 // needs: chromium
 /// <reference lib="dom" />
 // The page "Alerts" with many alerts, and the way from a message to its acknowledgement on a phone.

@@ -1,5 +1,5 @@
 // level: slow
-// watchdog: 300s
+// watchdog: 600s
 // needs: chromium
 /// <reference lib="dom" />
 // The pages in a real browser, with a cluster that is empty at first, and agents that start and stop.

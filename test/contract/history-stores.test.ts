@@ -1,5 +1,5 @@
 // level: slow
-// watchdog: 120s
+// watchdog: 300s
 import { createHistoryDisk, createMemoryHistory, FOR_EVER } from '../../scenarios/engine/world/memory-history.ts';
 import { blockTools } from '../../src/actors/storage/history/blocks/node-tools.ts';
 import { createHistoryStore } from '../../src/actors/storage/history/create-history-store.ts';

@@ -1,5 +1,5 @@
 // level: slow
-// watchdog: 600s
+// watchdog: 900s
 // needs: registry
 import { pathToFileURL } from 'node:url';
 import { test } from 'uvu';

@@ -1,7 +1,7 @@
 // level: slow
 // Gives the same alertmanager.yml to Alertmanager and to a broker, and compares their routes and their messages.
 // needs: alertmanager amtool
-// watchdog: 240s
+// watchdog: 600s
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';

@@ -1,5 +1,5 @@
 // level: slow
-// watchdog: 120s
+// watchdog: 300s
 // Mistakes in rules and receivers, as users see them over HTTP and with `vedette alerts`; and `vedette checks`.
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';

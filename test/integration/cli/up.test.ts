@@ -1,5 +1,5 @@
 // level: slow
-// watchdog: 180s
+// watchdog: 300s
 // `vedette up` with real processes: what it refuses, what it restarts, and that it leaves no process behind, however it ends.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,5 @@
 // level: slow
+// watchdog: 120s
 // A broker's name moves to another address. The names are answered by this test, and relays stand in for the addresses.
 import { promises as dns } from 'node:dns';
 import { once } from 'node:events';

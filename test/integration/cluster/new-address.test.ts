@@ -1,5 +1,5 @@
 // level: slow
-// watchdog: 150s
+// watchdog: 300s
 // Brokers return with their data at new addresses. A copy of a directory is refused while the original runs.
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';

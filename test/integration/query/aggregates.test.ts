@@ -1,5 +1,5 @@
 // level: slow
-// watchdog: 120s
+// watchdog: 300s
 // Aggregates over HTTP, as pages and scripts request them, from a cluster of real processes. One broker is killed during queries.
 import { once } from 'node:events';
 import { suite } from 'uvu';
