@@ -7,7 +7,7 @@ import { spawn, spawnSync } from 'child_process';
 import { accessSync, constants, existsSync } from 'fs';
 import { delimiter, dirname, join } from 'path';
 import { fileURLToPath } from 'url';
-import { provideGrafana } from './grafana-libraries.mjs';
+import { LIBRARIES, provideLibraries } from './npm-libraries.mjs';
 import { CONDA_PROGRAMS, provideProgram } from './conda-programs.mjs';
 import { provideKubernetes } from './kubernetes-programs.mjs';
 import { checkNode, setUp } from './setup.mjs';
@@ -158,7 +158,7 @@ for (const need of Object.keys(CONDA_PROGRAMS))
   if (needed.delete(need)) process.env[CONDA_PROGRAMS[need].variable] = provideProgram(root, need);
 for (const name of PEERS) if (needed.delete(name)) providePeer(name);
 if (needed.delete('kubernetes')) process.env.VEDETTE_KUBERNETES = provideKubernetes(root);
-if (needed.delete('grafana')) provideGrafana(root);
+for (const name of Object.keys(LIBRARIES)) if (needed.delete(name)) provideLibraries(root, name);
 const missing = Array.from(needed).filter((name) => !locate(name));
 if (missing.length > 0) install(missing);
 if (onlyInstalls) process.exit(0);

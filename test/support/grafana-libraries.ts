@@ -1,4 +1,4 @@
-// Loads the parts of Grafana that compute, from the packages of scripts/grafana-libraries.mjs. A test that uses them has the mark
+// Loads the parts of Grafana that compute, from the packages of scripts/npm-libraries.mjs. A test that uses them has the mark
 // `// needs: grafana`. Their other dependencies, such as React, are replaced by a stand-in that accepts any call.
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';

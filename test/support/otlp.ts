@@ -12,6 +12,8 @@ export function reportFromOtlp(request: Parameters<typeof readOtlpMetrics>[0]): 
   const batch: Parameters<typeof readOtlpMetrics>[1] = {
     refusals: new Refusals(),
     warning: '',
+    namesSenders: false,
+    beginSender() {},
     *addSeries(some) {
       yield series.push(...some);
     },

@@ -111,7 +111,10 @@ export function createClusterDirectory(ports: ClusterDirectoryPorts): ClusterDir
         else if (lastLeaders.get(shard) === to) lastLeaders.delete(shard);
         if (outcome.outcome !== 'done') return done(outcome);
         const { value: samples, message, histograms = 0, isLate = false } = outcome.value;
-        done({ outcome: 'done', value: samples === 0 ? null : { samples, message, histograms, isLate } });
+        done({
+          outcome: 'done',
+          value: samples === 0 && message === '' ? null : { samples, message, histograms, isLate },
+        });
       });
     },
     stop() {

@@ -29,7 +29,7 @@ import { logFailures } from './limits/log-failures.ts';
 import { logCounts } from './limits/log-counts.ts';
 import { logLines } from './limits/log-lines.ts';
 import { logSearch } from './limits/log-search.ts';
-import { deltas, imports, protocols, remoteWrite } from './limits/protocols.ts';
+import { deltas, imports, protocols, remoteWrite, senders } from './limits/protocols.ts';
 import { log, raft, snapshots } from './limits/raft.ts';
 import { compute, explain, promql, queries, stepCache, subscriptions, webTransport } from './limits/reading.ts';
 import { redis } from './limits/redis.ts';
@@ -97,6 +97,7 @@ export const limits = {
   requests,
   protocols,
   deltas,
+  senders,
   remoteWrite,
   imports,
   redis,

@@ -223,8 +223,8 @@ test('resources that differ stay apart, in one request or in several', async () 
     [{ ...server, database: 'shop' }, gauge(cluster, 'size', 1)],
     [{ ...server, database: 'mail' }, gauge(cluster, 'size', 2)],
   );
-  const size = { __name__: 'size', instance: 'db-1:5432', job: 'postgres' };
-  assert.equal(await promql(cluster, 'size'), [
+  const size = { instance: 'db-1:5432', job: 'postgres', team: 'data' };
+  assert.equal(await promql(cluster, 'sum without (resource_hash) (size)'), [
     { ...size, database: 'shop' },
     { ...size, database: 'mail' },
   ]);

@@ -127,8 +127,9 @@ function startIntakes(
     intern: schemas.intern,
     random: broker.random.fork('protocols'),
   };
+  const namesSenders = () => control.features.has('release-0.8');
   return {
-    samples: stops.add(createBrokerIntake({ ...common, definitions: schemas.definitions })),
+    samples: stops.add(createBrokerIntake({ ...common, definitions: schemas.definitions, namesSenders })),
     imports: stops.add(createImportIntake({ ...common, history: broker.history })),
   };
 }

@@ -21,7 +21,7 @@ import { EntryFiller, type EntryFillerPorts } from './proposing/entry-filler.ts'
 import { createFlushTimer } from './proposing/flush-timer.ts';
 import { createPendingEntries, newPendingEntry, type PendingEntriesPorts } from './proposing/pending-entries.ts';
 import { type LeaderProposal, ProposalQueue } from './proposing/proposal-queue.ts';
-import type { ProposalOutcome } from './row-proposal.ts';
+import { addRefused, type ProposalOutcome } from './row-proposal.ts';
 import { recordsBytes } from './rows-codec.ts';
 import type { Tick } from './tick.ts';
 
@@ -72,10 +72,14 @@ export function createProposer(ports: ProposerPorts): Proposer {
     queue.offerProposals((queued, isFirst) => {
       if ((!isFirst && draft.bytes >= batchBytes) || !filler.fits(queued, draft)) return false;
       const { proposal, done } = queued;
-      const { waitsFor, refused } = filler.addProposal(proposal, entry, draft);
-      pending.waitFor(waitsFor, (outcome) =>
-        done(outcome.outcome === 'done' ? { outcome: 'done', value: refused } : outcome),
-      );
+      const { waitsFor, refused, rest } = filler.addProposal(proposal, entry, draft);
+      const answer = (outcome: ProposalOutcome) =>
+        done(outcome.outcome === 'done' ? { outcome: 'done', value: addRefused(refused, outcome.value) } : outcome);
+      pending.waitFor(waitsFor, (outcome) => {
+        if (outcome.outcome !== 'done') done(outcome);
+        else if (rest === undefined) answer({ outcome: 'done', value: null });
+        else proposer.propose({ rows: [], samples: rest, hosts: [] }, answer);
+      });
       return true;
     });
     pending.propose(entry, draft, scheduleGathered);
@@ -92,7 +96,7 @@ export function createProposer(ports: ProposerPorts): Proposer {
     deltas.refuseAll(notLeading(raft.status.leader));
   }
 
-  return {
+  const proposer: Proposer = {
     propose(proposal, done) {
       const { role, leader } = raft.status;
       const refusal = stopped || role !== 'leader' ? notLeading(leader) : refusalOf(proposal, ports);
@@ -136,6 +140,7 @@ export function createProposer(ports: ProposerPorts): Proposer {
       refuseAll();
     },
   };
+  return proposer;
 }
 
 /** Returns the reason why the leader cannot take a proposal now; null if it can. */

@@ -4,6 +4,7 @@ import type { HostId } from '../../../core/base/ids.ts';
 import type { Outcome } from '../../../core/data/cluster/outcome.ts';
 import { vedette } from '../../../core/data/proto/proto.ts';
 import { type Delta, deltaFromProto, deltaToProto } from '../../../core/data/protocols/otlp-deltas.ts';
+import { sendersToProto, withSenders } from '../../../core/data/protocols/otlp-sender.ts';
 import { decodeHead, decodeRecords, encodeRecords } from './rows-codec.ts';
 import { changeToProto, namedSchemaToProto, schemaFromProto } from './schema-codec.ts';
 import type { SchemaCache } from './schemas.ts';
@@ -26,7 +27,7 @@ export interface RowProposal {
   readonly deltas?: readonly Delta[];
 }
 
-/** Samples that a shard's leader refused. It stored the others of the proposal. */
+/** Samples that a shard's leader refused. It stored the others of the proposal. Without any, the message is a warning. */
 export interface RefusedSamples {
   readonly samples: number;
   /** The native histograms among them. */
@@ -61,6 +62,7 @@ export function encodeProposal(
     ...(proposal.mayWait === true && { mayWait: true }),
     ...(proposal.isImport === true && { isImport: true }),
     deltas: proposal.deltas?.map(deltaToProto) ?? null,
+    senders: sendersToProto(samples),
   }).finish();
   return encodeRecords(head, { rows, samples });
 }
@@ -68,22 +70,24 @@ export function encodeProposal(
 /** Adds up two refusals. The first one gives the message. A late delta goes first, because the leader raises the alert about a limit itself. */
 export function addRefused(a: RefusedSamples | null, b: RefusedSamples | null): RefusedSamples | null {
   if (a === null || b === null) return a ?? b;
-  const first = b.isLate === true && a.isLate !== true ? b : a;
+  const first = a.samples === 0 || (b.isLate === true && a.isLate !== true) ? b : a;
   return { ...first, samples: a.samples + b.samples, histograms: (a.histograms ?? 0) + (b.histograms ?? 0) };
 }
 
 /** @throws UnknownSchema if the sender must include the series, Error if the bytes are not a valid proposal. */
 export function decodeProposal(bytes: Uint8Array, schemas: Pick<SchemaCache, 'find' | 'intern'>): RowProposal {
   const { head, rowsOffset } = decodeHead(bytes);
-  const { schemas: includedSchemas, hosts, mayWait, isImport, deltas } = vedette.v1.ShardProposal.decode(head);
+  const { schemas: includedSchemas, hosts, mayWait, isImport, deltas, senders } = vedette.v1.ShardProposal.decode(head);
   const included = new Map<string, Schema>();
   const find = (hash: string) => included.get(hash) ?? schemas.find(hash);
   for (const given of includedSchemas) {
     const schema = schemaFromProto(given, find, schemas.intern, schemas.find);
     included.set(schema.hash, schema);
   }
+  const { rows, samples } = decodeRecords(bytes, rowsOffset, find);
   return {
-    ...decodeRecords(bytes, rowsOffset, find),
+    rows,
+    samples: withSenders(samples, senders),
     hosts: hosts.map(({ hostId, labels }) => ({ host: (hostId ?? '') as HostId, labels: labels ?? {} })),
     ...(mayWait && { mayWait }),
     ...(isImport && { isImport }),

@@ -8,6 +8,7 @@ import { limits } from '../../../core/base/limits.ts';
 import { definitionBytes, labelBytes, selectRows, seriesBytes } from '../../../core/data/model/series-codec.ts';
 import { each, sorted, type Work } from '../../../core/base/work.ts';
 import { type Delta, deltaBytes } from '../../../core/data/protocols/otlp-deltas.ts';
+import { sentBytes } from '../../../core/data/protocols/otlp-sender.ts';
 import { selectSamples } from '../../../core/data/series/sample-record.ts';
 import type { HostHint, RowProposal } from '../../cluster/shard/row-proposal.ts';
 import { recordBytes, sampleRecordBytes } from '../../cluster/shard/rows-codec.ts';
@@ -72,7 +73,7 @@ export function createBatchSplit(shardOf: (host: HostId) => ShardId): BatchSplit
     for (let from = 0; from < length; from += RECORD_SAMPLES) {
       const kept = () => Array.from({ length: Math.min(RECORD_SAMPLES, length - from) }, (_, at) => from + at);
       const piece = length <= RECORD_SAMPLES ? record : selectSamples(record, kept());
-      if (piece !== null) proposalFor(piece, sampleRecordBytes(piece)).samples.push(piece);
+      if (piece !== null) proposalFor(piece, sampleRecordBytes(piece) + sentBytes(piece)).samples.push(piece);
     }
   }
 

@@ -24,7 +24,9 @@ export interface BrokerIntake extends SampleIntake {
   takeHeartbeats(): HostHeartbeat[];
 }
 
-export interface BrokerIntakePorts extends OldSamplePorts, Pick<SampleIntakePorts, 'definitions' | 'refused'> {
+export interface BrokerIntakePorts
+  extends OldSamplePorts,
+    Pick<SampleIntakePorts, 'definitions' | 'refused' | 'namesSenders'> {
   readonly address: string;
   readonly router: Gatherer;
   readonly shardOf: (host: HostId) => ShardId;

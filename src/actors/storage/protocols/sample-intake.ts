@@ -85,6 +85,8 @@ export interface SampleIntakePorts {
   /** The limit of this process's heap, if it is known. */
   readonly heapBytes?: number | undefined;
   readonly isImport?: boolean;
+  /** True if the leaders of the shards keep the senders of OTLP apart. They do not for an import, or while a broker of 0.7.0 may lead. */
+  readonly namesSenders?: () => boolean;
   /** Is told what is lost for good: not a request that fails with UNAVAILABLE, because its sender tries again. */
   readonly refused?: ((refused: Refused) => void) | undefined;
 }
@@ -164,7 +166,15 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
     waiting.bytes += request.bytes;
     try {
       const times = request.times ?? sink.acceptedTimes();
-      const batch = new SampleBatch({ blocks, times, checkHost: request.checkHost, newBytesMax, isImport });
+      const namesSenders = ports.namesSenders?.() === true;
+      const batch = new SampleBatch({
+        blocks,
+        times,
+        checkHost: request.checkHost,
+        newBytesMax,
+        isImport,
+        namesSenders,
+      });
       const records = await readInTurn(request, batch, own.signal);
       counted = batch.accepted + batch.parts;
       waiting.samples += counted;
@@ -213,7 +223,7 @@ function takenOf(batch: SampleBatch, refused: RefusedSamples | null): Taken {
     stored: batch.accepted - (samples - histograms),
     histograms: batch.histograms - histograms,
     exemplars,
-    warning,
+    warning: warning || (samples === 0 ? message : ''),
     samples: refusals.count,
     reason: refusals.reason,
   };

@@ -87,6 +87,22 @@ export const deltas = {
   samplesAtOnce: 50_000,
 } as const;
 
+/** The senders of OTLP, which the leader of a shard keeps apart. */
+export const senders = {
+  /** A new series gets a zero at its start time if that is at most this long before its first sample. Otherwise it has counted before we knew it. */
+  recentStartMs: 10 * 60_000,
+  /** The count of a script may last so briefly that its start and its end sometimes have the same millisecond. */
+  briefMs: 20,
+  /** The attributes that become further labels of resources with the same name. A hash stands for the rest. */
+  labelBytesMax: 400,
+  /** The leader remembers so many names of resources, so many metrics with brief counts, and so many earlier senders of one series. */
+  namesMax: 50_000,
+  formerMax: 256,
+  /** Above this share of a limit on series, each new run of a program ends the series of its earlier runs, but at most so many at once. */
+  crowdedShare: 0.75,
+  endedAtOnce: 4_096,
+} as const;
+
 /** Rows sent to another system by remote write. */
 export const remoteWrite = {
   /** A request is sent when it has this many samples, or when its first row has waited for `collectMs`. */

@@ -3,6 +3,7 @@ import type { Deletion } from './deletions.ts';
 import type { HostJob } from './host-jobs.ts';
 import type { HostId, Millis } from '../../base/ids.ts';
 import type { ServiceList } from './host-service.ts';
+import type { Sent } from '../protocols/otlp-sender.ts';
 
 export type SeriesKind = 'gauge' | 'counter';
 
@@ -60,6 +61,8 @@ export interface SampleRecord {
   readonly columns: Uint16Array;
   /** NaN is a value here, and `STALE` ends a series. */
   readonly values: Float64Array;
+  /** Only for OTLP, on the way to the leader of the shard. */
+  readonly sent?: Sent;
 }
 
 /** See src/machines/host-session.ts. */

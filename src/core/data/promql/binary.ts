@@ -26,7 +26,7 @@ import {
   withoutMetadata,
 } from './samples.ts';
 import { type Binary, COMPARISONS, type Matching, TRIMS } from './syntax.ts';
-import { withoutRepeatedInfo } from './target-info.ts';
+import { byResource, isTargetInfo, withoutRepeatedInfo } from './target-info.ts';
 import type { AddWarning } from './warnings.ts';
 
 type Operator = Pick<Binary, 'op' | 'bool'>;
@@ -184,10 +184,9 @@ export function* combine(
   const [manySide, oneSide] = isSwapped ? [right, left] : [left, right];
   const matchOf = matchKey(matching);
   const oneGroups = yield* group(oneSide, matchOf);
-  for (const [key, { match, series }] of oneGroups)
-    if (series.length > 1) oneGroups.set(key, { match, series: yield* withoutRepeatedInfo(series, matching.include) });
-  yield* checkUnique(oneGroups.values(), isSwapped ? 'left' : 'right');
   const manyGroups = yield* group(manySide, matchOf);
+  if (oneSide.length > 0 && oneSide.every(isTargetInfo)) yield* splitByResource(manyGroups, oneGroups, matching);
+  yield* checkUnique(oneGroups.values(), isSwapped ? 'left' : 'right');
   yield* fillGaps(manyGroups, oneGroups, matching.fill[isSwapped ? 'right' : 'left']);
   yield* fillGaps(oneGroups, manyGroups, matching.fill[isSwapped ? 'left' : 'right']);
   const results = new Map<string, StepSeries>();
@@ -241,6 +240,24 @@ export function* combine(
       }
   }
   return [...results.values()];
+}
+
+/** Divides each match with `target_info` into one for each resource. */
+function* splitByResource(many: Map<string, Side>, infos: Map<string, Side>, matching: Matching): Work<void> {
+  const fills = matching.fill.left !== null || matching.fill.right !== null;
+  for (const [key, { match, series: all }] of [...infos]) {
+    const own = many.get(key)?.series ?? [];
+    // Each side's gaps are filled once for a match, and one-to-one matching must still find its duplicates.
+    const parts =
+      fills || (matching.many === null && own.length > 0) ? [{ series: own, infos: all }] : yield* byResource(own, all);
+    many.delete(key);
+    infos.delete(key);
+    for (const [at, part] of parts.entries()) {
+      const partKey = at === 0 ? key : `${key}\0${at}`;
+      if (part.series.length > 0) many.set(partKey, { match, series: part.series });
+      infos.set(partKey, { match, series: yield* withoutRepeatedInfo(part.infos, matching.include) });
+    }
+  }
 }
 
 /** For the `fill` modifiers: adds series with this value at the steps where only the other side has a value. */

@@ -1,20 +1,66 @@
 // Joins with `target_info`. A host may have several: its own, with the labels of its agent, and one for each resource of OpenTelemetry.
-// Prometheus would refuse `x * on (instance) group_left (zone) target_info` then. Here, it fails only if they disagree on `zone`.
+// Prometheus would refuse `x * on (instance) group_left (zone) target_info` then. Here, each series is joined with its own resource,
+// and the join fails only if its labels fit several that disagree on `zone`.
 import { cached } from '../../base/cached.ts';
 import { labelOf } from '../model/names.ts';
 import type { Work } from '../../base/work.ts';
-import { type StepSeries, stepUnits } from './samples.ts';
+import { type Labels, labelUnits, type StepSeries, stepUnits } from './samples.ts';
 
-const isTargetInfo = ({ labels, histograms }: StepSeries): boolean =>
+export const isTargetInfo = ({ labels, histograms }: StepSeries): boolean =>
   labels['__name__'] === 'target_info' && histograms === undefined;
 
+/** A series is not of a resource that has another value for one of these. Other labels may be those of its data point. */
+const IDS = ['service_instance_id', 'service_version', 'process_pid', 'container_id', 'k8s_pod_name', 'resource_hash'];
+
+interface Part {
+  readonly series: StepSeries[];
+  readonly infos: StepSeries[];
+}
+
+/** Groups the series of one match by the `target_info` that their labels fit best. */
+export function* byResource(series: readonly StepSeries[], infos: readonly StepSeries[]): Work<Part[]> {
+  const described = new Set<string>();
+  for (const info of infos) {
+    for (const name in info.labels) if (name !== '__name__') described.add(name);
+    yield labelUnits(info);
+  }
+  // The attributes that are labels of some series. If a series lacks one, it is not of a resource that has it.
+  const naming = new Set(['resource_hash']);
+  for (const one of series) {
+    for (const name in one.labels) if (described.has(name)) naming.add(name);
+    yield labelUnits(one);
+  }
+  const names = [...naming];
+  const parts = new Map<string, Part>();
+  for (const one of series) {
+    const key = JSON.stringify(names.map((name) => labelOf(one.labels, name)));
+    if (!parts.has(key)) yield 10 * infos.length * (names.length + IDS.length);
+    cached(parts, key, () => ({ series: [], infos: bestFits(one.labels, infos, names) })).series.push(one);
+    yield labelUnits(one);
+  }
+  return [...parts.values()];
+}
+
+/** That of an agent has no `job`, and fits all series of its host. */
+function bestFits(labels: Labels, infos: readonly StepSeries[], names: readonly string[]): StepSeries[] {
+  const isOfAgent = (info: StepSeries) =>
+    !('job' in info.labels) && !names.some((name) => name !== 'instance' && name in info.labels);
+  const contradicts = (info: StepSeries) =>
+    IDS.some((name) => name in labels && (info.labels[name] ?? labels[name]) !== labels[name]);
+  const resources = infos.filter((info) => !isOfAgent(info) && !contradicts(info));
+  const fitOf = (info: StepSeries) =>
+    names.reduce((sum, name) => (name in info.labels ? sum + (info.labels[name] === labels[name] ? 1 : -1) : sum), 0);
+  const fits = resources.map(fitOf);
+  const best = fits.reduce((a, b) => Math.max(a, b), Number.NEGATIVE_INFINITY);
+  return [...infos.filter(isOfAgent), ...resources.filter((_, at) => fits[at] === best)];
+}
+
 /**
- * At each step, keeps the series that have the most of the included labels, and one of those that agree on them. Other metrics than
- * `target_info` are returned unchanged.
+ * At each step, keeps the series that have the most of the included labels, and one of those that agree on them.
  * @param series the partners of one match.
  */
 export function* withoutRepeatedInfo(series: StepSeries[], include: readonly string[]): Work<StepSeries[]> {
-  if (series.length < 2 || !series.every(isTargetInfo)) return series;
+  if (series.length < 2) return series;
   const steps = series[0]?.has.length ?? 0;
   const most = new Uint32Array(steps);
   const merged = new Map<string, { readonly count: number; readonly into: StepSeries }>();

@@ -9,6 +9,7 @@ import { PartJoiner, splitHistogram } from '../histograms/parts.ts';
 import type { SeriesDefinition } from '../model/frame.ts';
 import { seriesBytes, seriesFromProto, seriesToProto } from '../model/series-codec.ts';
 import type { vedette } from '../proto/proto.ts';
+import { RESOURCE_LABEL, type Sender, senderBytes, senderFromProto } from './otlp-sender.ts';
 
 /** One data point. It is added whole or not at all. */
 export interface Delta {
@@ -24,6 +25,7 @@ export interface Delta {
   readonly timeMs: Millis;
   /** A hash of the point and of its sender. It tells a repeat from another delta with the same time. */
   readonly fingerprint: number;
+  readonly sender?: Sender;
   /** True if an equal value at its time proves no repeat: it covers no interval, and nobody has tried to store it before. */
   readonly isNew?: boolean;
 }
@@ -42,9 +44,9 @@ export const coversNoInterval = (startNanos: number, timeNanos: number, timeMs: 
   startNanos === 0 ? timeMs % 1_000 === 0 : startNanos >= timeNanos;
 
 /** The most that a delta takes in a proposal. */
-export function deltaBytes({ host, series, histogram }: Delta): number {
+export function deltaBytes({ host, series, histogram, sender }: Delta): number {
   const buckets = histogram === undefined ? 0 : bucketCount(histogram);
-  return 150 + host.length + seriesBytes(series) + 24 * (series.length + buckets);
+  return 150 + (sender ? senderBytes(sender) : 0) + host.length + seriesBytes(series) + 24 * (series.length + buckets);
 }
 
 /** The deltas of one request. Those of one series and one millisecond become one. */
@@ -66,6 +68,7 @@ export class DeltaList {
 /** Null if they differ in their series, as explicit histograms with different bounds do. */
 function sumOf(a: Delta, b: Delta): Delta | null {
   if (a.series.length !== b.series.length || a.series.some((series, at) => series !== b.series[at])) return null;
+  if (a.sender?.labels[RESOURCE_LABEL] !== b.sender?.labels[RESOURCE_LABEL]) return null;
   const histogram = a.histogram && b.histogram && addHistograms(a.histogram, b.histogram);
   if (!histogram && (a.histogram ?? b.histogram) !== undefined) return null;
   return {
@@ -98,6 +101,7 @@ export function deltaFromProto(given: vedette.v1.IProposedDelta): Delta {
     startMs: given.startMs ?? 0,
     timeMs: given.timeMs ?? 0,
     fingerprint: given.fingerprint ?? 0,
+    ...(given.sender && { sender: senderFromProto(given.sender) }),
   };
   const histogram = given.parts?.length ? new PartJoiner(given.parts).join((at) => values[at]) : undefined;
   const hasTimes = [delta.startMs, delta.timeMs].every(Number.isSafeInteger) && delta.startMs < delta.timeMs;

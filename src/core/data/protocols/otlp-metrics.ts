@@ -3,6 +3,7 @@
 //   labels        the attributes of the data point, and the labels of its resource (otlp-resources.ts)
 //   histogram     request.duration, in seconds ─▶ request_duration_seconds_bucket{le=…}, …_sum and …_count, as in Prometheus
 //   exponential   request_duration_seconds, as a native histogram
+//   cumulative    its samples name their sender and their start time, for the leader of their shard (otlp-sender.ts)
 //   delta         the same series; the leader of their shard adds it up (otlp-deltas.ts)
 //   target_info   1, with the attributes of the resource
 import type { SeriesDefinition, SeriesKind } from '../model/frame.ts';
@@ -54,6 +55,21 @@ const INFO_EVERY_MS = 60_000;
 
 const isStale = ({ flags }: DataPoint): boolean => ((flags ?? 0) & NO_RECORDED_VALUE) !== 0;
 
+/** A start after the time of its point is wrong, and counts as missing. */
+const startOf = ({ startTimeUnixNano: start, timeUnixNano: time }: DataPoint): number =>
+  (start ?? 0) <= (time ?? 0) ? (start ?? 0) / NANOS_PER_MS : 0;
+
+/** An SDK sends all its counts in each request, so the first of their starts stays the same while its process runs. */
+function firstStart({ metrics }: Resource): number {
+  let first = Number.POSITIVE_INFINITY;
+  for (const metric of metrics) {
+    const summed = metric.sum ?? metric.histogram ?? metric.exponentialHistogram;
+    if (summed?.aggregationTemporality !== AggregationTemporality.AGGREGATION_TEMPORALITY_CUMULATIVE) continue;
+    for (const point of summed.dataPoints ?? []) first = Math.min(first, startOf(point) || first);
+  }
+  return Number.isFinite(first) ? first : 0;
+}
+
 /** A label costs as much as this many more characters. */
 const LABEL_BYTES = 8;
 
@@ -67,15 +83,22 @@ interface Target {
   labelBytes: number;
 }
 
-type OtlpBatch = Pick<SampleBatch, 'addSeries' | 'addDelta' | 'refusals' | 'warning'>;
+type OtlpBatch = Pick<SampleBatch, 'addSeries' | 'addDelta' | 'beginSender' | 'namesSenders' | 'refusals' | 'warning'>;
 
 /** The refusals count data points. */
 export function* readOtlpMetrics({ resourceMetrics }: Pick<Metrics, 'resourceMetrics'>, batch: OtlpBatch): Work<void> {
   const target = { batch, labelBytes: 0 };
   const scopeLabels = yield* scopeLabelsOf(resourceMetrics);
-  for (const resource of yield* resourcesOf(resourceMetrics)) {
+  for (const resource of yield* resourcesOf(resourceMetrics, batch.namesSenders)) {
     const reader = new ResourceReader(target, resource, scopeLabels);
-    for (const metric of resource.metrics) yield* reader.read(metric);
+    const { sender } = resource;
+    for (const { scope, metrics } of resource.scopes) {
+      batch.beginSender({ ...sender, process: hash32(`${sender.process} ${scope?.name ?? ''}`) });
+      for (const metric of metrics ?? []) yield* reader.read(metric);
+      yield 200;
+    }
+    // All its processes may share this series.
+    batch.beginSender({ ...sender, process: 0 });
     yield* reader.addInfo();
     if (!('host.name' in resource.info) && measuresMachine(resource))
       batch.warning ||= `the metrics of a machine have no host.name, so they are stored under the instance ${JSON.stringify(resource.instance)}, and get no card and no alerts of a host. Add the processor resourcedetection to the Collector, with the detector system`;
@@ -89,8 +112,8 @@ class ResourceReader {
   readonly #scopeLabels: ReadonlyMap<DataPoint, Labels>;
   readonly #host: HostId;
   readonly #problem: string;
-  /** Processes that share their series may differ in the attributes that are no labels. */
-  readonly #sender: number;
+  /** Stands in for the start time of a gauge that has none. Not with an id, which the Collector gives to scraped targets, whose series come and go. */
+  readonly #firstStart: number;
   /** The time of the first point in each interval of `INFO_EVERY_MS`. */
   readonly #infoTimes = new Map<number, Millis>();
 
@@ -100,7 +123,7 @@ class ResourceReader {
     this.#scopeLabels = scopeLabels;
     this.#host = hostIdFrom(resource.instance);
     this.#problem = problemWithInstance(resource.instance);
-    this.#sender = hash32(JSON.stringify(resource.info));
+    this.#firstStart = resource.hasId ? 0 : firstStart(resource);
   }
 
   *read(metric: Metric): Work<void> {
@@ -189,6 +212,7 @@ class ResourceReader {
     const own = { ...attributesOf(point.attributes), ...this.#scopeLabels.get(point) };
     const common = overlaid(identity, overlaid(service, own));
     const time = Math.round((point.timeUnixNano ?? 0) / NANOS_PER_MS);
+    const startMs = startOf(point) || (samples[0]?.[0].kind === 'gauge' ? this.#firstStart : 0);
     const units = unitsOf(common);
     const bytes = Object.entries(common).reduce(
       (sum, [name, text]) => sum + LABEL_BYTES + name.length + text.length,
@@ -207,6 +231,7 @@ class ResourceReader {
         definition,
         times: [time],
         values,
+        startMs,
         isUncounted: all.length > 0,
         ...(histogram !== undefined && { histogram }),
       });
@@ -234,7 +259,10 @@ class ResourceReader {
       values,
       startMs: usableStart(Math.round((startTimeUnixNano ?? 0) / NANOS_PER_MS), timeMs),
       timeMs,
-      fingerprint: hash32(JSON.stringify([this.#sender, startTimeUnixNano, timeUnixNano, values, histogram])),
+      fingerprint: hash32(
+        JSON.stringify([this.#resource.sender.process, startTimeUnixNano, timeUnixNano, values, histogram]),
+      ),
+      ...(batch.namesSenders && { sender: this.#resource.sender }),
       ...(coversNoInterval(startTimeUnixNano ?? 0, timeUnixNano ?? 0, timeMs) && { isNew: true }),
     };
     yield* batch.addDelta(histogram ? { ...delta, histogram } : delta);

@@ -3,14 +3,16 @@
 //   host     host.name, or else service.instance.id or service.name
 //   labels   `job` is the service, as in Prometheus. Attributes that may tell the resource from others of its host are labels, too.
 //
-// Resources may come in separate requests, so the labels must follow from a resource alone. Only if two resources of a request would still
-// share a series, the attributes in which they differ are added.
+// These are the resource's name. Resources may come in separate requests, so it must follow from a resource alone. If two resources have the
+// same name, the leader of their shard adds further labels (otlp-sender.ts). Where no leader does, they get the attributes in which they differ,
+// provided that they are in one request.
 import { cached } from '../../base/cached.ts';
 import { hash32 } from '../../base/hash.ts';
 import { isInstance, UNNAMED_RESOURCE } from '../../base/instances.ts';
 import { limits } from '../../base/limits.ts';
 import { isLabelName, labelOf, sortedLabels } from '../model/names.ts';
 import { opentelemetry } from '../proto/proto.ts';
+import { RESOURCE_LABEL, type Sender } from './otlp-sender.ts';
 import { each, mapped, type Work } from '../../base/work.ts';
 import { isUnicode } from '../../base/text/unicode.ts';
 
@@ -25,10 +27,14 @@ export interface Resource {
   readonly instance: string;
   /** `job` and `service.instance.id`. */
   readonly service: Labels;
+  readonly hasId: boolean;
   /** The attributes that all its series have. */
   readonly identity: Labels;
   /** The attributes for `target_info`, without those in `service`. */
   readonly info: Labels;
+  /** What it tells the leader of its shard. `process` does not include a scope yet. */
+  readonly sender: Sender;
+  readonly scopes: NonNullable<ResourceMetrics['scopeMetrics']>;
   readonly metrics: readonly opentelemetry.proto.collector.metrics.v1.IMetric[];
 }
 
@@ -36,6 +42,12 @@ export interface Resource {
 const OF_PROGRAM = /^(?:telemetry\.|process\.(?:runtime\.|executable\.|command|owner$))/;
 /** These are the same for everything with one `host.name`. */
 const OF_HOST = /^(?:host|os)\.|^cloud\.(?:provider|platform|region|availability_zone|account\.id)$/;
+/** These may change when a program or its machine starts again, which makes no other resource of it. */
+const OF_RUN =
+  /^(?:telemetry\.|process\.|os\.|host\.(?!id$)|container\.id$|k8s\.(?:pod\.uid|container\.restart_count)$)/;
+/** Of the further labels, these are the last to be left out. */
+const TELLING =
+  /^(?:deployment\.environment|service\.version|k8s\.(?:cluster|namespace|pod)\.name|cloud\.region|host\.id)/;
 
 const { labelsMax, labelValueMax } = limits.frames;
 /** Leaves 64 labels for a data point, beside the two of the service, and `le`. */
@@ -45,21 +57,25 @@ const IDENTITY_MAX = labelsMax - 64 - 3;
 export const unitsOf = (labels: Labels): number =>
   Object.values(labels).reduce((sum, text) => sum + 200 + text.length / 4, 500);
 
-export function* resourcesOf(request: readonly ResourceMetrics[]): Work<Resource[]> {
+/** @param namesSenders true if the leaders keep resources with the same name apart. */
+export function* resourcesOf(request: readonly ResourceMetrics[], namesSenders: boolean): Work<Resource[]> {
   const resources = yield* mapped(
     request,
     ({ resource }) => 500 * (2 + (resource?.attributes?.length ?? 0)),
     resourceOf,
   );
   const added = new Map<Resource, ReadonlySet<string>>();
-  for (const rivals of yield* sharingSeries(resources)) {
-    const differing = yield* differingAttributes(rivals);
-    for (const resource of rivals) added.set(resource, differing);
+  const rivals = new Set<Resource>();
+  for (const group of yield* sharingSeries(resources)) {
+    const differing = yield* differingAttributes(group);
+    if (!namesSenders) for (const resource of group) added.set(resource, differing);
+    else if ([...differing].some((name) => !OF_RUN.test(name))) for (const resource of group) rivals.add(resource);
   }
   return yield* mapped(resources, infoUnits, (resource) => {
     const more = Object.entries(resource.info).filter(([name]) => added.get(resource)?.has(name));
     const identity = storable({ ...resource.identity, ...Object.fromEntries(more) });
-    return { ...resource, identity, info: { ...shortened(resource.info), ...identity } };
+    const sender = { ...resource.sender, hasRival: rivals.has(resource) };
+    return { ...resource, identity, sender, info: { ...shortened(resource.info), ...identity } };
   });
 }
 
@@ -86,7 +102,33 @@ function resourceOf({ resource, scopeMetrics }: ResourceMetrics): Resource {
     ([key]) => !OF_PROGRAM.test(key) && !(hostName !== '' && OF_HOST.test(key)),
   );
   const metrics = (scopeMetrics ?? []).flatMap((scope) => scope.metrics ?? []);
-  return { instance, service, identity: Object.fromEntries(identity), info, metrics };
+  const sender = {
+    name: hash32(JSON.stringify([service, identity])),
+    labels: furtherLabels(service, info, new Set(identity.map(([key]) => key))),
+    hasRival: false,
+    process: hash32(JSON.stringify(info)),
+  };
+  const scopes = scopeMetrics ?? [];
+  return { instance, service, hasId: id !== '', identity: Object.fromEntries(identity), info, sender, scopes, metrics };
+}
+
+/** The attributes that are not in the name of a resource, as far as they fit, and a hash of all. */
+function furtherLabels(service: Labels, info: Labels, named: ReadonlySet<string>): Labels {
+  const lasting = Object.entries(info).filter(([name]) => named.has(name) || !OF_RUN.test(name));
+  const further = lasting.filter(([name]) => !named.has(name));
+  if (further.length === 0) return {};
+  let room: number = limits.senders.labelBytesMax;
+  const kept = further
+    .filter(([name, text]) => isLabelName(name) && isUnicode(text) && name.length + text.length <= room / 2)
+    .sort(([a], [b]) => Number(TELLING.test(b)) - Number(TELLING.test(a)))
+    .slice(0, Math.max(0, IDENTITY_MAX - 1 - named.size))
+    .filter(([name, text]) => (room -= name.length + text.length) >= 0);
+  return { ...Object.fromEntries(kept), [RESOURCE_LABEL]: hashOf([...Object.entries(service), ...lasting]) };
+}
+
+function hashOf(attributes: readonly (readonly [string, string])[]): string {
+  const text = JSON.stringify(attributes);
+  return [text, `${text.length} ${text}`].map((part) => hash32(part).toString(16).padStart(8, '0')).join('');
 }
 
 /** The groups of resources that have the same host and labels, and a metric in common. */
@@ -119,9 +161,7 @@ function storable(attributes: Labels): Labels {
   const all = Object.entries(sortedLabels(attributes));
   const valid = all.filter(([name, text]) => isLabelName(name) && isInstance(text));
   if (valid.length === all.length && all.length <= IDENTITY_MAX) return attributes;
-  const text = JSON.stringify(all);
-  const hash = [text, `${text.length} ${text}`].map((part) => hash32(part).toString(16).padStart(8, '0')).join('');
-  return { ...Object.fromEntries(valid.slice(0, IDENTITY_MAX - 1)), 'resource.hash': hash };
+  return { ...Object.fromEntries(valid.slice(0, IDENTITY_MAX - 1)), [RESOURCE_LABEL]: hashOf(all) };
 }
 
 /** The first 64 attributes that can be labels. A value that is too long, such as the arguments of a Java program, ends with `…`. */

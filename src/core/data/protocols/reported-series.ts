@@ -14,6 +14,8 @@ export interface ReportedSeries {
   readonly values: readonly number[];
   /** True if its samples do not count when they are refused. OTLP counts data points, and one point may become many series. */
   readonly isUncounted?: boolean;
+  /** The start time of a data point of OTLP, as in `Sent`. */
+  readonly startMs?: number;
   /** Replaces the only value. Null is the stale marker of a histogram. */
   readonly histogram?: NativeHistogram | null;
 }

@@ -14,6 +14,7 @@ import { each, mapped, SLICE, sorted, type Work } from '../../base/work.ts';
 import { bucketCount, type NativeHistogram } from '../histograms/native-histogram.ts';
 import { COUNT_PART, PART_LABEL, partOf, splitHistogram } from '../histograms/parts.ts';
 import { type Delta, DeltaList } from './otlp-deltas.ts';
+import type { Sender } from './otlp-sender.ts';
 import { type Cause, Refusals } from './refusals.ts';
 import type { ReportedSeries } from './reported-series.ts';
 import { type Block, type KnownSeries, partsMaxOf, sealBlock, SeriesBlocks } from './series-blocks.ts';
@@ -27,6 +28,8 @@ export interface SampleBatchPorts {
   readonly newBytesMax?: number;
   /** An import takes no deltas, because its samples are never in memory, where the totals are. */
   readonly isImport?: boolean | undefined;
+  /** True if the records of OTLP say who has sent them. */
+  readonly namesSenders?: boolean;
 }
 
 /** The samples of one block, in the order of their arrival. */
@@ -35,6 +38,7 @@ interface Draft {
   readonly times: number[];
   readonly columns: number[];
   readonly values: number[];
+  readonly sent: { readonly sender: Sender; readonly starts: number[] } | null;
   /** True if they ascend by time, and then by column. So no series has a time twice. */
   isOrdered: boolean;
   hasMeasured: boolean;
@@ -66,6 +70,7 @@ export class SampleBatch {
   readonly refusals = new Refusals();
   /** Something that the sender should change, although its samples are stored. */
   warning = '';
+  readonly namesSenders: boolean;
   /** The series and native histograms that a remote write has, including those that are empty or rejected. */
   readonly seen = { series: 0, histograms: 0 };
   /** The last current value of each series called `up`. */
@@ -75,11 +80,16 @@ export class SampleBatch {
   readonly #latest: Millis;
   /** Older samples do not show that their host is alive. */
   readonly #currentFrom: Millis;
-  readonly #drafts = new Map<Block, Draft>();
+  readonly #drafts: Draft[] = [];
+  /** The drafts of the present sender. */
+  readonly #open = new Map<Block, Draft>();
   readonly #histogramTimes = new Map<KnownSeries, Set<Millis>>();
   readonly #deltas = new DeltaList();
   readonly #allowed = new Set<HostId>();
   #draft: Draft | null = null;
+  #sender: Sender | null = null;
+  /** That of the series which is being added. */
+  #startMs = 0;
   /** Holds the new series of this request while the cache is full. */
   #overflow: SeriesBlocks | null = null;
   #labelBytes = 0;
@@ -90,6 +100,7 @@ export class SampleBatch {
   constructor(ports: SampleBatchPorts) {
     const { now, earliestMs = now, pastMaxMs, futureMaxMs } = ports.times;
     this.#ports = ports;
+    this.namesSenders = ports.namesSenders === true;
     this.#earliest = now - pastMaxMs;
     this.#latest = now + futureMaxMs;
     this.#currentFrom = earliestMs - limits.protocols.blockIdleMs;
@@ -97,7 +108,7 @@ export class SampleBatch {
 
   /** The hosts of which it has current measurements. */
   get hosts(): HostId[] {
-    const drafts = [...this.#drafts.values()].filter(({ hasMeasured }) => hasMeasured);
+    const drafts = this.#drafts.filter(({ hasMeasured }) => hasMeasured);
     const deltas = this.deltas.filter(({ timeMs }) => timeMs >= this.#currentFrom);
     return drafts.map(({ block }) => block.host).concat(deltas.map(({ host }) => host));
   }
@@ -171,6 +182,15 @@ export class SampleBatch {
     checkLabelBytes((this.#labelBytes += bytes));
   }
 
+  /** The samples that follow get records of their own, which name this sender. */
+  beginSender(sender: Sender): void {
+    if (!this.namesSenders) return;
+    this.#sender = sender;
+    this.#draft = null;
+    this.#open.clear();
+    this.#histogramTimes.clear();
+  }
+
   add(series: KnownSeries, time: Millis, value: number): void {
     if (!this.#isInTime(time)) return this.#rejectTime(series, time);
     this.#put(series, time, value);
@@ -190,6 +210,7 @@ export class SampleBatch {
     times.push(time);
     columns.push(column);
     draft.values.push(value);
+    draft.sent?.starts.push(this.#startMs);
     if (time < this.#currentFrom || !isMeasured(value)) return;
     draft.hasMeasured = true;
     if (series.upOfJob !== null) this.ups.set(series, value);
@@ -274,7 +295,8 @@ export class SampleBatch {
 
   /** Adds series that are already decoded. */
   *addSeries(series: readonly ReportedSeries[]): Work<void> {
-    for (const { host, definition, times, values, isUncounted, histogram } of series) {
+    for (const { host, definition, times, values, isUncounted, histogram, startMs = 0 } of series) {
+      this.#startMs = startMs;
       const known = this.learn(host, definition);
       const isCounted = isUncounted !== true;
       if (typeof known === 'string') this.refusals.add('labels', isCounted ? times.length : 0, known);
@@ -293,7 +315,7 @@ export class SampleBatch {
   *records(intern: InternSchema): Work<SampleRecord[]> {
     const records: SampleRecord[] = [];
     let units = 0;
-    for (const arrived of this.#drafts.values()) {
+    for (const arrived of this.#drafts) {
       const { block } = arrived;
       if (block.schema === null) units += 5 * block.bytes;
       const schema = sealBlock(block, intern);
@@ -322,12 +344,14 @@ export class SampleBatch {
   }
 
   #draftOf(block: Block): Draft {
-    let draft = this.#drafts.get(block);
+    let draft = this.#open.get(block);
     if (draft === undefined) {
       // The series may have entered the cache with another token.
       this.#checkHost(block.host);
-      draft = { block, times: [], columns: [], values: [], isOrdered: true, hasMeasured: false };
-      this.#drafts.set(block, draft);
+      const sent = this.#sender && { sender: this.#sender, starts: [] };
+      draft = { block, times: [], columns: [], values: [], sent, isOrdered: true, hasMeasured: false };
+      this.#open.set(block, draft);
+      this.#drafts.push(draft);
     }
     this.#draft = draft;
     return draft;
@@ -352,7 +376,8 @@ function* ordered(draft: Draft): Work<Draft> {
   const { times, columns, values } = draft;
   const compare = (a: number, b: number) => (times[a] ?? 0) - (times[b] ?? 0) || (columns[a] ?? 0) - (columns[b] ?? 0);
   const order = yield* sorted(yield* mapped(times.keys(), 2, Number), 2, compare);
-  const result: Draft = { ...draft, times: [], columns: [], values: [], isOrdered: true };
+  const sent = draft.sent && { sender: draft.sent.sender, starts: [] };
+  const result: Draft = { ...draft, times: [], columns: [], values: [], sent, isOrdered: true };
   let before = -1;
   yield* each(order, 5, (at) => {
     if (before >= 0 && compare(before, at) === 0) result.values.pop();
@@ -361,6 +386,7 @@ function* ordered(draft: Draft): Work<Draft> {
       result.columns.push(columns[at] ?? 0);
     }
     result.values.push(values[at] ?? Number.NaN);
+    if (result.sent !== null) result.sent.starts[result.values.length - 1] = draft.sent?.starts[at] ?? 0;
     before = at;
   });
   return result;
@@ -379,5 +405,7 @@ function recordOf(draft: Draft, schema: Schema, from: number, to: number): Sampl
     values[at] = draft.values[from + at] ?? Number.NaN;
     columns[at] = draft.columns[from + at] ?? 0;
   }
-  return { host: draft.block.host, schema, times, columns, values };
+  const record = { host: draft.block.host, schema, times, columns, values };
+  if (draft.sent === null) return record;
+  return { sent: { sender: draft.sent.sender, starts: draft.sent.starts.slice(from, to) }, ...record };
 }

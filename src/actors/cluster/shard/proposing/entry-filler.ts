@@ -6,12 +6,16 @@ import { apart, finerSizeText } from '../../../../core/base/text/rounding.ts';
 import type { HostRecord, HostRows, SampleRecord, Schema } from '../../../../core/data/model/frame.ts';
 import { labelBytes, seriesBytes } from '../../../../core/data/model/series-codec.ts';
 import type { Delta } from '../../../../core/data/protocols/otlp-deltas.ts';
+import type { Sent } from '../../../../core/data/protocols/otlp-sender.ts';
 import { type Clock, timeRange } from '../../../../streams/time/clock.ts';
 import { kindAfter } from '../hosts/host-kind.ts';
 import { createHostRecords, type HostRecords, type HostUpdate } from '../hosts/host-records.ts';
 import { createInflightRows, filterRows } from '../row-filter.ts';
 import { addRefused, type RefusedSamples, schemasOf } from '../row-proposal.ts';
 import type { SchemaTable } from '../schema-table.ts';
+import { sampleRecordBytes } from '../rows-codec.ts';
+import { Senders } from '../senders/senders.ts';
+import { ShortRuns } from '../senders/short-runs.ts';
 import { DeltaTotals } from '../series/delta-totals.ts';
 import { SampleFilter, type SampleFilterPorts } from '../series/sample-filter.ts';
 import { EntryDraft } from '../shard-entry.ts';
@@ -34,6 +38,8 @@ interface Added {
   /** All entries that the proposal depends on. */
   readonly waitsFor: Set<PendingEntry>;
   refused: RefusedSamples | null;
+  /** The records of OTLP that the entry had no room for, because they have grown by their senders' labels. */
+  rest?: readonly SampleRecord[];
 }
 
 /** The room in an entry that its estimated size may take. */
@@ -52,6 +58,8 @@ export class EntryFiller {
   readonly #rows = createInflightRows<PendingEntry>();
   readonly #samples: SampleFilter<PendingEntry>;
   readonly #hosts: HostRecords<PendingEntry>;
+  #senders: Senders;
+  readonly #shortRuns: ShortRuns;
 
   constructor(ports: EntryFillerPorts) {
     this.#ports = ports;
@@ -59,6 +67,8 @@ export class EntryFiller {
     this.#isLogged = (schema) => ports.schemas.isKnown(schema, ports.appliedIndex());
     this.#samples = new SampleFilter({ ...ports, isLogged: this.#isLogged });
     this.#hosts = createHostRecords(ports.hosts, () => timeRange(ports.clock).latestMs);
+    this.#senders = this.#newSenders();
+    this.#shortRuns = new ShortRuns(ports);
   }
 
   newDraft(): EntryDraft {
@@ -80,11 +90,16 @@ export class EntryFiller {
     const added: Added = { waitsFor: new Set(), refused: null };
     for (const update of proposal.hosts) this.#dependOnHost(update, entry, draft, added);
     for (const rows of proposal.rows) this.#addRows(rows, entry, draft, added);
-    for (const record of proposal.samples ?? []) {
+    const { samples = [] } = proposal;
+    for (const [at, record] of samples.entries()) {
       if (seriesBytes(record.schema.series) > limits.series.definitionBytesMax)
         added.refused = addRefused(added.refused, tooLarge(record));
       else if (proposal.isImport === true) this.#addImported(record, entry, draft, added);
-      else this.#addSamples(record, entry, draft, added);
+      else if (record.sent === undefined) this.#addSamples(record, entry, draft, added);
+      else if (!this.#addSent(record, record.sent, entry, draft, added)) {
+        added.rest = samples.slice(at);
+        break;
+      }
     }
     this.counters.refusedSamples += added.refused?.samples ?? 0;
     return added;
@@ -92,10 +107,11 @@ export class EntryFiller {
 
   /** @param waitsFor gets the entries that the delta depends on. */
   addDelta(delta: Delta, entry: PendingEntry, draft: EntryDraft, waitsFor: Set<PendingEntry>): RefusedSamples | null {
-    const { record, refused = null } = this.totals.add(delta);
+    const { record, refused = null } = this.totals.add(this.#senders.placeDelta(delta));
     if (record !== undefined) this.#addRecord(record, entry, draft, { waitsFor, refused });
     else if (refused === null) this.counters.duplicates++;
     else if (refused.isLate !== true) this.counters.refusedSamples++;
+    if (record !== undefined) this.#endRuns(record, entry, draft);
     return refused && { ...refused, histograms: Number(delta.histogram !== undefined) };
   }
 
@@ -104,6 +120,7 @@ export class EntryFiller {
     this.#rows.remove(entry);
     this.#samples.remove(entry);
     this.#hosts.remove(entry);
+    if (entry.outcome?.outcome !== 'done') this.#senders = this.#newSenders();
   }
 
   forgetAll(): void {
@@ -111,6 +128,11 @@ export class EntryFiller {
     this.#samples.clear();
     this.#hosts.clear();
     this.totals.leadershipChanged();
+    this.#senders = this.#newSenders();
+  }
+
+  #newSenders(): Senders {
+    return new Senders({ ...this.#ports, historyOf: (series) => this.#samples.historyOf(series) });
   }
 
   #dependOnHost(update: HostUpdate, entry: PendingEntry, draft: EntryDraft, added: Added): void {
@@ -140,6 +162,33 @@ export class EntryFiller {
     for (const other of waitsFor) added.waitsFor.add(other);
     if (record !== null) this.#addRecord(record, entry, draft, added);
     else if (refused === null) this.counters.duplicates++;
+  }
+
+  /** @returns false if the entry has no room for all of it. */
+  #addSent(record: SampleRecord, sent: Sent, entry: PendingEntry, draft: EntryDraft, added: Added): boolean {
+    const isWhole = this.#senders.place(record, sent, (placed, isUsual) => {
+      if (seriesBytes(placed.schema.series) > limits.series.definitionBytesMax)
+        added.refused = addRefused(added.refused, tooLarge(placed));
+      else if (!draft.empty && !this.#hasRoom(placed, draft)) return false;
+      else this.#addSamples(placed, entry, draft, added);
+      if (!isUsual) this.#endRuns(placed, entry, draft);
+      return true;
+    });
+    const message = this.#senders.takeWarning();
+    if (message !== '') added.refused ??= { samples: 0, message };
+    return isWhole;
+  }
+
+  #hasRoom(record: SampleRecord, draft: EntryDraft): boolean {
+    const schemaBytes = this.#isLogged(record.schema) ? 0 : seriesBytes(record.schema.series);
+    return draft.bytes + schemaBytes + sampleRecordBytes(record) + HOST_BYTES + record.host.length <= ENTRY_BYTES;
+  }
+
+  /** Nobody waits for these markers. Those that do not fit are left out, and their series end later by themselves. */
+  #endRuns(record: SampleRecord, entry: PendingEntry, draft: EntryDraft): void {
+    for (const markers of this.#shortRuns.note(record))
+      if (this.#hasRoom(markers, draft))
+        this.#addSamples(markers, entry, draft, { waitsFor: new Set(), refused: null });
   }
 
   #addRecord(record: SampleRecord, entry: PendingEntry, draft: EntryDraft, added: Added): void {

@@ -142,6 +142,15 @@ export class SampleFilter<Entry> {
     return part.select(record);
   }
 
+  /** All that is stored or proposed for a series, in order of time. */
+  historyOf(series: StoredSeries): [timeMs: Millis, value: number][] {
+    const { times, values } = this.#ports.series().samples(series, 0, Number.POSITIVE_INFINITY);
+    const all = new Map(Array.from(times, (time, at) => [time, values[at] ?? Number.NaN]));
+    for (const proposed of this.#proposed.get(series.host.id) ?? [])
+      (proposed.values ??= this.#valuesOf(proposed.record)).get(series)?.forEach((value, time) => all.set(time, value));
+    return [...all].sort(([a], [b]) => a - b);
+  }
+
   /** Forgets the entry, because its outcome is known. */
   remove(entry: Entry): void {
     for (const [host, all] of this.#proposed) {

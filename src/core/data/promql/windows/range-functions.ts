@@ -1,6 +1,7 @@
 // Functions over a window of samples, such as `rate(x[5m])`. A window excludes its left edge, as in Prometheus 3.
 import type { Millis } from '../../../base/ids.ts';
 import type { Stretch } from '../../compute/growth.ts';
+import { isCountStart } from '../../series/sample-record.ts';
 import { ACCUMULATORS, quantileOf } from '../accumulators.ts';
 
 /** The samples `from` to `to` (exclusive) of a series. */
@@ -26,7 +27,10 @@ export type WindowFunction = (window: Window, parameter: number, second: number)
 const seconds = (ms: Millis): number => ms / 1000;
 const at = (numbers: Float64Array, index: number): number => numbers[index] as number;
 
-/** Extends the growth from the first to the last sample to each edge of the window if a sample is close to it, or else by half an interval. */
+/**
+ * Extends the growth from the first to the last sample to each edge of the window if a sample is close to it, or else by half an interval.
+ * A count of OTLP that began within the window is not extended: a script that has added 25 would get 37.5.
+ */
 export function extrapolate(
   { count, firstMs, first, lastMs, growth }: Stretch,
   { startMs, endMs }: Pick<Window, 'startMs' | 'endMs'>,
@@ -34,6 +38,7 @@ export function extrapolate(
   isRate: boolean,
 ): number | undefined {
   if (count < 2) return undefined;
+  if (isCounter && isCountStart(first)) return isRate ? growth / ((endMs - startMs) / 1000) : growth;
   const span = (lastMs - firstMs) / 1000;
   const between = span / (count - 1);
   let before = (firstMs - startMs) / 1000;

@@ -1,0 +1,104 @@
+// The data points in a record of OTLP, and the samples that the leader adds to them or gives further labels (senders.ts).
+import { cached } from '../../../../core/base/cached.ts';
+import type { HostId, Millis } from '../../../../core/base/ids.ts';
+import { emptyHistogram } from '../../../../core/data/histograms/arithmetic.ts';
+import { histogramsIn } from '../../../../core/data/histograms/in-records.ts';
+import {
+  COUNT_PART,
+  definitionOfPart,
+  PartJoiner,
+  partOf,
+  splitHistogram,
+} from '../../../../core/data/histograms/parts.ts';
+import type { InternSchema } from '../../../../core/data/model/frame-check.ts';
+import type { SampleRecord, SeriesDefinition } from '../../../../core/data/model/frame.ts';
+import type { Labels } from '../../../../core/data/model/labels.ts';
+import { identityOf } from '../../../../core/data/prometheus/selector.ts';
+import type { Sent } from '../../../../core/data/protocols/otlp-sender.ts';
+import { COUNT_START, timeAt } from '../../../../core/data/series/sample-record.ts';
+import { withLabels } from './resource-names.ts';
+import type { Point } from './series-holders.ts';
+
+/** One sample, or a native histogram, for which its count stands. */
+export interface DataPoint extends Point {
+  readonly definition: SeriesDefinition;
+  /** Those of its samples in the record. */
+  readonly positions: readonly number[];
+}
+
+const definitionAt = ({ schema, columns }: SampleRecord, at: number): SeriesDefinition =>
+  schema.series[columns[at] ?? 0] as SeriesDefinition;
+
+/** One list for each time, because a point's place depends on the earlier points of its series. */
+export function pointsByTime(record: SampleRecord, { sender, starts }: Sent): DataPoint[][] {
+  const histograms = new Map(histogramsIn(record).flatMap((all) => all.map((at) => [at, all] as const)));
+  const byTime = new Map<Millis, DataPoint[]>();
+  record.values.forEach((value, at) => {
+    const definition = definitionAt(record, at);
+    const parts = histograms.get(at);
+    if (parts !== undefined && partOf(definition) !== COUNT_PART) return;
+    const timeMs = timeAt(record, at);
+    const point = {
+      definition,
+      positions: parts ?? [at],
+      process: sender.process,
+      start: starts[at] ?? 0,
+      timeMs,
+      value,
+    };
+    cached(byTime, timeMs, () => []).push(point);
+  });
+  return [...byTime.values()];
+}
+
+export type Sample = readonly [definition: SeriesDefinition, timeMs: Millis, value: number];
+
+export function recordOf(host: HostId, samples: readonly Sample[], intern: InternSchema): SampleRecord | null {
+  if (samples.length === 0) return null;
+  const definitions: SeriesDefinition[] = [];
+  const columns = new Map<string, number>();
+  const columnOf = (one: SeriesDefinition) => cached(columns, identityOf(one), () => definitions.push(one) - 1);
+  const all = samples.map(([definition, timeMs, value]) => ({ column: columnOf(definition), timeMs, value }));
+  all.sort((a, b) => a.timeMs - b.timeMs);
+  const hasOneTime = all[0]?.timeMs === all.at(-1)?.timeMs;
+  return {
+    host,
+    schema: intern(definitions),
+    times: Float64Array.from(hasOneTime ? all.slice(0, 1) : all, ({ timeMs }) => timeMs),
+    columns: Uint16Array.from(all, ({ column }) => column),
+    values: Float64Array.from(all, ({ value }) => value),
+  };
+}
+
+export class AddedSamples {
+  readonly #source: SampleRecord;
+  readonly #samples: Sample[] = [];
+
+  /** @param source the record that has the points. */
+  constructor(source: SampleRecord) {
+    this.#source = source;
+  }
+
+  add(definition: SeriesDefinition, timeMs: Millis, value: number): void {
+    this.#samples.push([definition, timeMs, value]);
+  }
+
+  addPoint({ positions, timeMs }: DataPoint, labels: Labels): void {
+    for (const at of positions)
+      this.add(withLabels(definitionAt(this.#source, at), labels), timeMs, this.#source.values[at] ?? 0);
+  }
+
+  addZero({ definition, positions }: DataPoint, labels: Labels | null, timeMs: Millis): void {
+    const target = labels === null ? definition : withLabels(definition, labels);
+    if (partOf(definition) === undefined) return this.add(target, timeMs, COUNT_START);
+    const joiner = new PartJoiner(positions.map((at) => partOf(definitionAt(this.#source, at)) ?? ''));
+    const histogram = joiner.join((part) => this.#source.values[positions[part] ?? 0]);
+    if (histogram === null) return;
+    const { names, values } = splitHistogram({ ...emptyHistogram(histogram), count: COUNT_START });
+    names.forEach((name, at) => this.add(definitionOfPart(target, name), timeMs, values[at] ?? 0));
+  }
+
+  record(intern: InternSchema): SampleRecord | null {
+    return recordOf(this.#source.host, this.#samples, intern);
+  }
+}
