@@ -97,7 +97,8 @@ test('scripts, workers, deployments and idle services get the totals that they h
       60_000,
     );
     let waiting = 0;
-    const { promise: killed, resolve } = Promise.withResolvers<void>();
+    let resolve = () => {};
+    const killed = new Promise<void>((done) => (resolve = done));
     async function halfway(): Promise<void> {
       if (++waiting < 2) return killed;
       process.kill(await cluster.pid((await status()).shards[0]?.leader ?? ''), 'SIGKILL');
