@@ -289,6 +289,10 @@ export type Expectation =
       readonly 'alerts-match-model': true;
     }
   | {
+      /** Machines with equal targets stay apart, and are renamed */
+      readonly 'names-match-model': true;
+    }
+  | {
       /** Each firing alert is soon sent, silenced, or named in a message */
       readonly 'alerts-told': true;
     }

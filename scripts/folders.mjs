@@ -7,7 +7,7 @@ const ACTORS = [
   ['cluster', 'raft peers shard control access'],
   ['storage', 'ingest redis history protocols'],
   ['query', 'pool reader queries explain subscriptions follow promql'],
-  ['features', 'remote-write logs services targets checks upkeep mcp'],
+  ['features', 'remote-write logs services targets names checks upkeep mcp'],
   ['features', 'saved-dashboards annotations status-pages provisioning'],
   ['alerts'],
   ['broker'],

@@ -15,6 +15,7 @@ export const SHARED_WITH_PAGES = [
   'src/core/base/errors.ts',
   'src/core/base/hash.ts',
   'src/core/base/instances.ts',
+  'src/core/base/net/local-name.ts',
   'src/core/base/is-object.ts',
   'src/core/base/limits/log-search.ts',
   'src/core/base/limits/rows.ts',

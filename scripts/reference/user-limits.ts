@@ -41,6 +41,7 @@ export const USER_LIMITS: Readonly<Record<string, Readonly<Record<string, string
     scrape: `samplesMax pageSizeMax protobufBytesMax linesMax lineSizeMax labelsMax textfileBytesMax containersMax devicesMax
       intervalMinMs jobTargetsMax foundSizeMax yamlPartSizeMax configBytesMax`,
     targets: 'peersMax targetSizeMax',
+    names: 'stored.max localMax',
     kubernetes: 'objectsMax endpointsMax secretsMax',
   },
   'Remote write and OTLP': {

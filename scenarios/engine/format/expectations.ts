@@ -63,6 +63,9 @@ const shapes = {
   'alerts-match-model': record({
     isExpected: field('alerts-match-model', yes, undefined, 'The alerts of a lasting problem end only when it ends'),
   }),
+  'names-match-model': record({
+    isExpected: field('names-match-model', yes, undefined, 'Machines with equal targets stay apart, and are renamed'),
+  }),
   'alerts-told': record({
     isExpected: field('alerts-told', yes, undefined, 'Each firing alert is soon sent, silenced, or named in a message'),
   }),

@@ -11,6 +11,7 @@ import { simulate } from '../world/simulate.ts';
 import { printYaml } from '../yaml-file.ts';
 import { drawBrokerOutages } from './draw-broker-outages.ts';
 import { drawLife, type Life } from './draw-life.ts';
+import { drawNamesakes } from './draw-namesakes.ts';
 import { drawOutages } from './draw-outages.ts';
 import { type Planted, type WorldBug, worldBugs } from './planted.ts';
 import { noteInhibitions } from './reached-inhibitions.ts';
@@ -31,8 +32,11 @@ interface Outcome {
 
 /** Of so many seeds, one has a second life with outages of hosts, and one with an outage of the brokers. */
 const OUTAGES_EVERY = 50;
+/** Of so many, one has a second life with equal targets and renamed machines. */
+const NAMESAKES_EVERY = 10;
 
 function secondLifeOf(seed: number): Life | null {
+  if (seed % NAMESAKES_EVERY === 7) return drawNamesakes(seed);
   if (seed % OUTAGES_EVERY === 0) return drawOutages(seed);
   return seed % OUTAGES_EVERY === OUTAGES_EVERY / 2 ? drawBrokerOutages(seed) : null;
 }

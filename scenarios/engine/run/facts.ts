@@ -60,6 +60,7 @@ export interface Facts {
   readonly examiner: { finish(allowances: Allowances): Promise<Finding> } | null;
   /** Only if the scenario expects `alerts-match-model`. */
   readonly problem: { finish(): Promise<Finding> } | null;
+  readonly namesakes?: { finish(): Promise<Finding> } | null;
   /** True if the brokers have answered for all samples at the end. */
   readonly isSettled: boolean;
   /** The viewers of all `subscriber` steps. */

@@ -35,6 +35,8 @@ function find(facts: Facts, expectation: Expectation): Finding | Promise<Finding
       return matchesModel(facts);
     case 'alerts-match-model':
       return facts.problem?.finish() ?? missed('there was no problem');
+    case 'names-match-model':
+      return facts.namesakes?.finish() ?? missed('there were no machines');
     case 'alerts-told':
       return alertsTold(facts);
     case 'redis-complete':

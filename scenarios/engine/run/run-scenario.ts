@@ -15,6 +15,7 @@ import type { Step } from '../format/steps.ts';
 import { startExaminer } from '../model/examiner.ts';
 import { startLastingProblem } from '../model/lasting-problem.ts';
 import { createModel } from '../model/model.ts';
+import { startNamesakes } from '../model/namesakes.ts';
 import { tapStage } from '../model/tap.ts';
 import { createHost, type ScenarioHost } from './agents.ts';
 import { receiveAlerts, usesAlerts } from './alerts.ts';
@@ -121,7 +122,8 @@ async function startObservers(
   const rowWatcher = expects('no-gap') ? startRowWatcher(stage, 'every') : null;
   const cluster = NEED_CLUSTER_WATCH.some(expects) ? watchCluster(stage, scenario.cluster.replicas) : null;
   const alerts = usesAlerts(scenario) ? await receiveAlerts(stage, scenario) : null;
-  const observers = { problem, reader, rowWatcher, cluster, alerts };
+  const namesakes = expects('names-match-model') ? startNamesakes(stage, random.fork('namesakes')) : null;
+  const observers = { problem, namesakes, reader, rowWatcher, cluster, alerts };
   for (const observer of Object.values(observers)) if (observer !== null) stops.push(() => observer.stop());
   return observers;
 }
@@ -172,8 +174,7 @@ async function play(scenario: Scenario, given: Stage, options: RunOptions, runni
   // ---------------------------------------------------------------- steps
 
   const from = clock.monotonic();
-  examiner?.begin();
-  problem?.begin();
+  for (const asker of [examiner, problem, observers.namesakes]) asker?.begin(scenario.forMs);
   const occurrences: Occurrence[] = [];
   const clone = (host: { readonly name: string }) =>
     createHost(

@@ -12,6 +12,7 @@ import type { Announcer } from './watch/changes/announce-changes.ts';
 import type { LastWords } from './watch/last-words.ts';
 import type { SearchLogs } from './watch/logs/answer-searches.ts';
 import { type Loss, queueLossReporter, withLosses } from './losses.ts';
+import type { OwnName } from './own-name.ts';
 import { startRecorder } from './recorder.ts';
 import type { SchemaTable } from './schema-table.ts';
 import type { QueueLoss } from '../base/stores/queue/queue-losses.ts';
@@ -35,6 +36,8 @@ export interface AgentPorts extends ReporterPorts {
   readonly startLastWords?: (broker: () => string | null) => LastWords;
   /** Likewise, for the annotations of changes (changes/annotate-changes.ts). */
   readonly startChanges?: (broker: () => string | null) => { stop(): void } | null;
+  /** Likewise, for the name in the agent's directory (own-name.ts). */
+  readonly startOwnName?: (broker: () => string | null) => OwnName;
   readonly announcer?: Announcer;
   readonly searchLogs?: SearchLogs | undefined;
   readonly queue: SampleQueue;
@@ -117,7 +120,15 @@ export function createAgent(ports: AgentPorts): Agent {
     services() {
       const services = ports.services === undefined ? [] : ports.services.list();
       const portUnits = ports.services?.portUnits?.() ?? {};
-      return services && { services, portUnits, addresses: ports.addresses?.() ?? [], ...ports.system };
+      return (
+        services && {
+          services,
+          portUnits,
+          addresses: ports.addresses?.() ?? [],
+          directoryId: ownName?.directoryId ?? '',
+          ...ports.system,
+        }
+      );
     },
     rows: {
       openBatcher: () => createBatcher(queue, schemas, options, noteLostRow),
@@ -127,7 +138,8 @@ export function createAgent(ports: AgentPorts): Agent {
   ports.announcer?.useSession(() => link.status.broker);
   const lastWords = ports.startLastWords?.(() => link.status.broker);
   const changes = ports.startChanges?.(() => link.status.broker);
-  const scraper = ports.startScraper?.(() => link.status.broker);
+  const ownName: OwnName | undefined = ports.startOwnName?.(() => link.status.broker);
+  const scraper = ports.startScraper?.(() => (ownName?.isSettled() === false ? null : link.status.broker));
   const checks = ports.startChecks?.(() => link.status.broker);
   const scrapers = [scraper, checks].flatMap((one) => one ?? []);
   const isHeard = () => link.status.broker !== null && queue.nextSequence - queue.firstSequence <= BACKLOG_MAX;
@@ -169,6 +181,7 @@ export function createAgent(ports: AgentPorts): Agent {
       ports.services?.stop();
       lastWords?.stop();
       changes?.stop();
+      ownName?.stop();
       for (const one of scrapers) one.stop();
       link.stop();
       schemas.close();

@@ -83,10 +83,16 @@ function textOf({ hosts, complete, reason }: HostsAnswer, now: number): string {
   const rejections = hosts.flatMap(({ hostId, rejection }) =>
     rejection ? [paint('red', `Rows of ${hostId} are rejected: ${printable(rejection)}.\n`)] : [],
   );
+  const otherNames = hosts.flatMap(({ hostId, formerNames = [], sameAs }) => {
+    const name = printable(instanceName(hostId));
+    if (sameAs !== undefined) return `${name} is the exporter of ${printable(instanceName(sameAs))}.\n`;
+    const former = printable(formerNames.map(instanceName).join(', and before that '));
+    return former === '' ? [] : `${name} was called ${former}.\n`;
+  });
   const note = complete ? '' : paint('yellow', `${sentence(reason)} This is the last known state.\n`);
   if (hosts.length === 0) return complete ? 'No host has reported yet.\n' : `No host is known. ${sentence(reason)}\n`;
   const more = [...(hasTargets ? ['kind'] : []), ...(hasAgents ? ['agent'] : []), ...(hasServices ? ['services'] : [])];
-  return `${table(['host', 'state', 'seen', 'shard', 'owner', ...more], rows)}${[...rejections, ...clones].join('')}${note}`;
+  return `${table(['host', 'state', 'seen', 'shard', 'owner', ...more], rows)}${[...otherNames, ...rejections, ...clones].join('')}${note}`;
 }
 
 /** `postgresql (down), redis, redis:6380 (refused)`. */

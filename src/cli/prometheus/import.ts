@@ -15,6 +15,7 @@ import { checkCluster, type Range } from './import-checks.ts';
 import { openStateFile, type StateFile } from './import-state.ts';
 import { mend } from './mend.ts';
 import { LOOKBACK_MS, ownScrapes } from './own-scrapes.ts';
+import { withStoredNames } from './stored-names.ts';
 import {
   openImport,
   openPrometheus,
@@ -65,8 +66,9 @@ type Result = Awaited<ReturnType<typeof runImport>>;
 
 async function runImport(values: Values, client: AdminClient) {
   const now = Date.now();
-  const from = openPrometheus(values);
+  const sent = openPrometheus(values);
   const status = await client.ask(adminDefinition.GetStatus, {});
+  const { from } = await withStoredNames(values, sent);
   const isKept = values.switch('keep-external-labels');
   if (isKept)
     hint(

@@ -52,6 +52,10 @@ export interface Prometheus {
 
 export const systemFlags: Flags = {
   since: { value: 'DURATION', help: `${SINCE_HELP} (default: all that Prometheus has)` },
+  'host-id': {
+    value: 'ID',
+    help: 'the host on which Prometheus runs, for targets such as localhost:9100 (default: found by the URL)',
+  },
   brokers: brokersFlag,
   ...credentialFlags,
   ...prometheusHttpFlags,

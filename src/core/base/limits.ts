@@ -41,7 +41,7 @@ import { figures, jobs, series } from './limits/series.ts';
 import { services } from './limits/services.ts';
 import { sites } from './limits/sites.ts';
 import { systemd } from './limits/systemd.ts';
-import { targets } from './limits/targets.ts';
+import { names, targets } from './limits/targets.ts';
 import { inspector, upkeep } from './limits/upkeep.ts';
 
 export const limits = {
@@ -58,6 +58,7 @@ export const limits = {
   connections,
   systemd,
   targets,
+  names,
   kubernetes,
   series,
   figures,

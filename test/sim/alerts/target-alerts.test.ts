@@ -142,34 +142,6 @@ test("a page that names its host's agent is no second host, so a full memory and
   assert.match((await news(2 * MINUTE)).join(), /^ops: web-1 is offline[^,+]*$/);
 });
 
-test('a node_exporter that Prometheus scrapes beside --node-metrics is no second host, but its namesakes are', async () => {
-  const world = await watched();
-  const { add, news, cluster } = world;
-  await world.put('memory-high', { window: '30s', for: '1m', message: '{host} is full' });
-  function machine(instance: string, nodename: string, boot: number, more: Target['page']): void {
-    add(instance, { job: 'node' }, { ...MACHINE, node_boot_time_seconds: boot, up: 1, ...more });
-    add(instance, { job: 'node', nodename }, { node_uname_info: 1 });
-  }
-  const full = { node_memory_MemAvailable_bytes: 1 };
-  for (const name of ['web-1', 'clone']) {
-    startAgent(cluster, name, 1);
-    machine(name, name, 1_000, {});
-    add(name, { job: 'node', host: name }, { vedette_agent_info: 1 });
-  }
-  machine('10.0.0.1:9100', 'web-1', 1_001, full);
-  machine('namesake:9100', 'web-1', 5_000, full);
-  machine('neighbour:9100', 'web-2', 1_000, full);
-  machine('clone-a:9100', 'clone', 1_000, full);
-  machine('clone-b:9100', 'clone', 1_000, full);
-  assert.equal(
-    (await news(3 * MINUTE))
-      .join(' + ')
-      .match(/\S+(?= is full)/g)
-      ?.sort(),
-    ['clone-a:9100', 'clone-b:9100', 'namesake:9100', 'neighbour:9100'],
-  );
-});
-
 test('a dead exporter with the labels of --node-metrics does not page at every scrape', async () => {
   const { add, news, write, cluster } = await watched();
   startAgent(cluster, 'web-1', 1);

@@ -5,6 +5,8 @@ import { readdirSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { scenario } from '../../../scenarios/engine/format/scenario.ts';
+import type { MonitorService } from '../../../src/actors/base/api/monitor-service.ts';
+import { drawNamesakes } from '../../../scenarios/engine/lives/draw-namesakes.ts';
 import { fuzzLife } from '../../../scenarios/engine/lives/fuzz-life.ts';
 import { type WorldBug, worldBugs } from '../../../scenarios/engine/lives/planted.ts';
 import { loadScenario } from '../../../scenarios/engine/run-files.ts';
@@ -46,6 +48,22 @@ test('a life that finds deletingClock is shrunk to a file that fails in the same
   const { expectations } = await simulate(saved, worldBugs.deletingClock);
   assert.is(expectations[0]?.evidence.split('\n')[0], failure.message);
 });
+
+// Release 0.7.0 knew neither who has sent a scrape, nor what a host was called.
+for (const [mistake, evidence, change] of [
+  [
+    'stores local names as they come',
+    'wrong series',
+    (service) => ({ write: (request, context) => service.write({ ...request, hostId: '' }, context) }),
+  ],
+  ['ignores renamings', 'wrong', () => ({ renameHost: async () => ({}) })],
+] satisfies [string, string, (service: MonitorService) => Partial<MonitorService>][])
+  test(`the life with namesakes finds a broker that ${mistake}`, async () => {
+    const { expectations } = await simulate(scenario.read(drawNamesakes(97), []), {
+      onStart: ({ service }) => void Object.assign(service, change({ ...service })),
+    });
+    assert.match(expectations[0]?.evidence ?? '', evidence);
+  });
 
 for (const name of readdirSync('test/sim/scenarios/lives'))
   test(name, async () => {

@@ -23,7 +23,7 @@ export const isOld = (host: Pick<Host, 'state' | 'current'>): boolean => !FRESH.
 
 /** Describes what is wrong with the host; '' if nothing is. */
 export function stateText(
-  host: Pick<Host, 'state' | 'current' | 'lastSeen' | 'stateSince' | 'kind'>,
+  host: Pick<Host, 'state' | 'current' | 'lastSeen' | 'stateSince' | 'kind' | 'sameAs'>,
   newestRowMs: number,
 ): string {
   browserNow();
@@ -40,7 +40,8 @@ export function stateText(
     case 'unseen':
       return host.kind === 'target' ? 'not seen alive yet' : 'no heartbeat yet';
     case 'removed':
-      return host.kind === 'target' ? 'target removed' : 'removed';
+      if (host.kind === 'target') return 'target removed';
+      return host.sameAs === undefined ? 'removed' : 'renamed';
     case 'retired':
       return 'deleted';
     default:

@@ -19,6 +19,8 @@ export interface HostList {
   readonly removed: () => readonly HostAnswer[];
   /** Of these hosts that are not listed, returns those that were deleted or removed. The others have only been silent for long. */
   readonly deletedOf: (ids: readonly string[]) => Promise<ReadonlySet<string>>;
+  /** True for a name that a host had before. Its last samples may still be in the window of a rule. */
+  readonly isFormerName: (id: string) => boolean;
   readonly isComplete: () => boolean;
   readonly refresh: () => Promise<void>;
 }
@@ -52,11 +54,13 @@ export function createHostList(ports: ListPorts): HostList {
   const report = createProblemLog('listing the hosts for alerts', ports, LASTING_MS);
   let hosts: Hosts = new Map();
   let removed: readonly HostAnswer[] = [];
+  let formerNames: ReadonlySet<string> = new Set();
   let isComplete = false;
   let failure: string | null = null;
   return {
     hosts: () => hosts,
     removed: () => removed,
+    isFormerName: (id) => formerNames.has(id) && !hosts.has(id),
     async deletedOf(ids) {
       const deleted = new Set<string>();
       for (let from = 0; from < ids.length; from += patternsMax)
@@ -76,6 +80,7 @@ export function createHostList(ports: ListPorts): HostList {
         const listed = new Map<string, HostAnswer>();
         for (const host of all) if (host.state !== 'removed') listed.set(host.hostId, host);
         hosts = listed;
+        formerNames = new Set(all.flatMap((host) => host.formerNames ?? []));
         removed = all.filter(({ state }) => state === 'removed');
         [isComplete, failure] = [answer.complete, null];
         report(answer.reason);

@@ -105,6 +105,7 @@ export function createReadings(
     const { series, complete } = await screenedSamples(pool, rule, { screen, ...range }, isSuspect);
     const add = (entry: vedette.v1.IAggregateSeries) => {
       const subject = ownerOf(rule, entry);
+      if (list.isFormerName(subject)) return;
       const value = valueOf(entry);
       if (value !== null) values.set(subject, worseOf(rule, value, values.get(subject)));
       withSamples.add(subject);

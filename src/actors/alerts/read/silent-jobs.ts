@@ -16,6 +16,8 @@ import type { Reading } from './reading.ts';
 
 interface Member extends HostJob {
   readonly host: HostAnswer;
+  /** The host on which it runs, if that is known. Otherwise `host`. */
+  readonly machine: HostAnswer;
 }
 
 /** A job for which nobody reports any more. */
@@ -50,8 +52,8 @@ export function goingOn(hosts: Iterable<HostAnswer>, now: Millis): Map<string, M
 
 /** An agent that is away has its own alert, and one that is back needs a moment. So does a single machine that is silent altogether. */
 function isHostToBlame(members: readonly Member[], now: Millis): boolean {
-  const isAway = ({ host }: Member) =>
-    hasAgent(host) && (host.state !== 'online' || now - (host.stateSince ?? 0) < togetherMs);
+  const isAway = ({ machine }: Member) =>
+    hasAgent(machine) && (machine.state !== 'online' || now - (machine.stateSince ?? 0) < togetherMs);
   const host = members[0]?.host;
   const isOneMachine = host?.kind === 'host' && !hasAgent(host) && members.every((one) => one.host === host);
   return members.every(isAway) || (isOneMachine && !host.jobs.some(isReporting));
@@ -61,6 +63,12 @@ function isHostToBlame(members: readonly Member[], now: Millis): boolean {
 export function jobsOf(hosts: readonly HostAnswer[], stoppedMs: Map<string, Millis>, now: Millis): Jobs {
   for (const [name, ms] of stoppedMs) if (now - ms > beginsWithinMs || ms > now) stoppedMs.delete(name);
   const reporting = new Set<string>();
+  let byId: ReadonlyMap<string, HostAnswer> | undefined;
+  /** A target such as `web-2:9100` has the name of its machine. */
+  function machineOf(host: HostAnswer): HostAnswer {
+    byId ??= new Map(hosts.map((one) => [one.hostId, one]));
+    return byId.get(host.sameAs ?? host.writer ?? host.hostId.split(':')[0] ?? '') ?? host;
+  }
   /** For each job, since when each of its senders has reported it. */
   const senders = new Map<string, Map<string, Millis>>();
   const stopped = new Map<string, Member[]>();
@@ -72,7 +80,9 @@ export function jobsOf(hosts: readonly HostAnswer[], stoppedMs: Map<string, Mill
         const began = cached(senders, name, () => new Map());
         began.set(sent, Math.min(job.sinceMs, began.get(sent) ?? job.sinceMs));
         reporting.add(name).add(sent);
-      } else for (const key of new Set([name, sent])) cached(stopped, key, () => []).push({ ...job, host });
+      } else
+        for (const key of new Set([name, sent]))
+          cached(stopped, key, () => []).push({ ...job, host, machine: machineOf(host) });
     }
   const silent = new Map<string, SilentJob>();
   for (const [key, all] of stopped) {

@@ -41,6 +41,7 @@ export const CONTROL_CALLS = {
   findLogAgents: method('LogSearchService/FindLogAgents', v1.FindLogAgentsRequest, v1.FindLogAgentsResponse, 'broker'),
   askLogAgent: method('LogSearchService/AskLogAgent', v1.AskLogAgentRequest, v1.LogAnswer, 'broker'),
   forgetService: method('LogSearchService/ForgetService', v1.ForgetServiceRequest, v1.ForgetAnswer, 'broker'),
+  renameHost: method('HostChangeService/RenameHost', v1.HostRenaming, v1.RenameHostResponse, 'agent'),
   announceChange: method('HostChangeService/AnnounceChange', v1.AnnouncedChange, v1.SendHostChangeResponse, 'agent'),
 };
 

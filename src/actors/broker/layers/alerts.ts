@@ -1,6 +1,7 @@
 // The alerts layer of a broker: alerts, and the other features that keep their settings or their progress in the state of the control
 // group. These are checks, targets, recording rules, remote write, tokens, and the watch over vedette itself.
 import { merge } from 'rxjs';
+import { namesIn } from '../../../core/features/names/host-names.ts';
 import type { TokenHosts } from '../../../core/data/cluster/spare-room.ts';
 import { FOLLOWER_HOST } from '../../../core/host/kubernetes/rule-source.ts';
 import { consume } from '../../../streams/channel.ts';
@@ -18,7 +19,7 @@ import { createChecks } from '../../features/checks/checks.ts';
 import { logAgentHandlers, type LogSearchPorts, type SearchLogs, searchLogs } from '../../features/logs/log-search.ts';
 import { createRemoteWrite } from '../../features/remote-write/remote-writers.ts';
 import { forgetHandler, type ForgetService, forgetService } from '../../features/services/forget.ts';
-import { joinTwins } from '../../features/targets/join-twins.ts';
+import { startNames } from '../../features/names/names.ts';
 import { createTargets } from '../../features/targets/targets.ts';
 import { createUpkeep } from '../../features/upkeep/upkeep.ts';
 import { createRecordingRules } from '../../query/promql/recording-rules.ts';
@@ -44,7 +45,7 @@ export type AlertsLayer = ReturnType<typeof startAlerts>;
 export function startAlerts(below: Below) {
   const { base, cluster, storage, query, status } = below;
   const { stops } = base;
-  const { id, clock, random, inspector, warn, sendMessage, alarmTwin, noteFile } = base.broker;
+  const { id, random, inspector, sendMessage, alarmTwin, noteFile } = base.broker;
   const { control, directory, layouts, peers } = cluster;
   const { leader, promql } = query;
   const { isLeading } = leader;
@@ -62,7 +63,10 @@ export function startAlerts(below: Below) {
   const ruleErrors = createRuleErrors(leader, laterRuns);
   const recordingRules = createRecordingRules({ ...documents, ruleErrors, promql, samples, isLeading: evaluates });
   stops.add(recordingRules);
-  stops.add(joinTwins({ isLeading, promql, samples, clock, warn }));
+  const pool = createLocalPool(query.service);
+  const names = stops.add(
+    startNames({ ...documents, names: namesIn(control.state), isLeading: evaluates, promql, pool }),
+  );
   const { checks, targets } = startChecksAndTargets(below, documents, tokenHosts);
   const upkeep = stops.add(startUpkeep(below, documents));
   const alerts = createAlerts({
@@ -102,6 +106,7 @@ export function startAlerts(below: Below) {
     sendLogLines: createLogLineIntake({ ...documents, tokenHosts }),
     sendHostChange: createHostChangeIntake(documents),
     announceChange: createAnnouncementIntake(documents),
+    renameHost: names.renameHost,
     ...logAgentHandlers(storage.ingest.logAgents),
     forgetService: forgetHandler(storage.ingest.logAgents),
     ...leader.serve({
@@ -111,11 +116,11 @@ export function startAlerts(below: Below) {
     }),
   };
 
-  const toAgents = callsToAgents({ directory, pool: createLocalPool(query.service) });
+  const toAgents = callsToAgents({ directory, pool });
   const followed = { ...documents, applied: control.applied };
   /** These become members of the `Broker`. */
   const members = { alerts, checks, upkeep, access, recordingRules, documents: followed, ...toAgents };
-  return { ...members, members, handlers, remoteWrite, targets, tokenHosts };
+  return { ...members, members, handlers, remoteWrite, targets, names, tokenHosts };
 }
 
 type Documents = ReturnType<typeof documentsOf>;
@@ -156,7 +161,7 @@ function startChecksAndTargets({ base, cluster, storage, query }: Below, documen
     samples: storage.samples,
   });
   stops.add(checks);
-  const targets = createTargets({ isLeading, tokenHosts, clock: broker.clock });
+  const targets = createTargets({ isLeading, tokenHosts, names: namesIn(control.state), clock: broker.clock });
   const leaderChanges = merge(control.raft.statusChanges, control.changes);
   for (const { noteLeader } of [checks.votes, targets]) stops.add(consume(leaderChanges, noteLeader));
   return { checks, targets };

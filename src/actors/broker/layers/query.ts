@@ -1,6 +1,7 @@
 // The query layer of a broker. It reads samples, wherever they are stored, and answers the calls of the public API.
 //
 //   memory, files, Redis ─▶ reader ─▶ rows, aggregates, Top-K, PromQL, subscriptions ─▶ public API (../broker-service.ts)
+import { namesIn } from '../../../core/features/names/host-names.ts';
 import { createLeader } from '../../base/api/leader.ts';
 import type { MonitorService } from '../../base/api/monitor-service.ts';
 import { createLocalPool } from '../../base/api/query-client.ts';
@@ -82,7 +83,7 @@ function startAnswers({ base, cluster, storage }: Below, above: Upcalls) {
   });
   const reader = withLosses(stores, losses);
 
-  const common = { directory, clock, reach, reader };
+  const common = { directory, clock, reach, reader, names: namesIn(control.state) };
   const aggregates = createAggregates(common);
   const queries = createQueries(common);
   const explain = createExplain(common);

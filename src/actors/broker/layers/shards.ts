@@ -1,5 +1,6 @@
 // The middle part of the cluster layer (cluster.ts): this broker's replicas of shards, the memory that they share, and who leads each shard.
 import { type LogIndex, type ShardId, shardGroup } from '../../../core/base/ids.ts';
+import { namesIn } from '../../../core/features/names/host-names.ts';
 import { Channel, routeBy } from '../../../streams/channel.ts';
 import { createShard } from '../../cluster/shard/create-shard.ts';
 import type { ShardHeartbeats } from '../../cluster/shard/hosts/host-states.ts';
@@ -67,6 +68,7 @@ export function startShards({ broker, stops }: BaseLayer, replication: Replicati
       budget,
       seriesMemory,
       seriesLimits,
+      names: namesIn(control.state),
       async filedHosts() {
         const { history } = above.storage();
         return history === null ? [] : history.allHosts(shard);

@@ -5,13 +5,13 @@
 import { createShardReaders, type ShardReaders } from '../../cluster/shard/shard-readers.ts';
 import { createBrokerSteps } from '../../query/follow/broker-steps.ts';
 import { type BrokerHistory, createBrokerHistory } from '../../storage/history/broker-history.ts';
-import type { Gatherer } from '../../storage/ingest/gatherer.ts';
 import { createHostHeartbeats } from '../../storage/ingest/host-heartbeats.ts';
-import { createIngest, type IngestPorts } from '../../storage/ingest/ingest.ts';
+import { createIngest, type Ingest, type IngestPorts } from '../../storage/ingest/ingest.ts';
 import { createPacing } from '../../storage/ingest/pacing.ts';
 import { createRefusalLog, type RefusalLog } from '../../storage/ingest/refusal-log.ts';
 import { type BrokerIntakePorts, createBrokerIntake } from '../../storage/protocols/broker-intake.ts';
 import { createImportIntake } from '../../storage/protocols/import-intake.ts';
+import type { WriterPorts } from '../../storage/protocols/writers.ts';
 import { type BrokerStorage, createBrokerStorage } from '../../storage/redis/broker-storage.ts';
 import { later } from '../later.ts';
 import type { BaseLayer } from './base.ts';
@@ -37,7 +37,7 @@ export function startStorage(below: Below, above: Upcalls) {
   const refusals = createRefusalLog(clock);
   const { ingest, pacing } = startSessions(below, steps, refusals, above);
   const history = stops.add(startHistory(below, readers));
-  const { samples, imports } = startIntakes(below, ingest, history, refusals);
+  const { samples, imports } = startIntakes(below, ingest, history, refusals, above);
   const redis = createBrokerStorage({ ...broker, redis: broker.redis ?? null, directory, readers });
   stops.add(laterRedis.set(redis));
   seriesMemory.intake = samples.known;
@@ -82,6 +82,7 @@ function startSessions(
     refused: refusals.note,
     config: () => control.config,
     recentWaitMs: () => above.status().overload.recentWaitMs(),
+    keepsDirectories: () => control.features.has('release-0.8'),
     hasNoChecks: (host, agent) => above.alerts().checks.votes.hearIdle(host, agent),
     random: random.fork('ingest'),
   });
@@ -108,9 +109,10 @@ function startHistory({ base, cluster }: Below, readers: ShardReaders): BrokerHi
 /** The intakes for samples that do not come in rows: `samples` takes live ones, and `imports` takes old ones. */
 function startIntakes(
   { base, cluster }: Below,
-  router: Gatherer,
+  router: Pick<Ingest, 'submit' | 'hostAt'>,
   room: BrokerIntakePorts['room'],
   refusals: RefusalLog,
+  above: Upcalls,
 ) {
   const { broker, stops } = base;
   const { directory, control, schemas, rowQueue } = cluster;
@@ -127,9 +129,10 @@ function startIntakes(
     intern: schemas.intern,
     random: broker.random.fork('protocols'),
   };
+  const writers: WriterPorts = { hostAt: router.hostAt, place: (...asked) => above.alerts().names.place(...asked) };
   const namesSenders = () => control.features.has('release-0.8');
   return {
-    samples: stops.add(createBrokerIntake({ ...common, definitions: schemas.definitions, namesSenders })),
+    samples: stops.add(createBrokerIntake({ ...common, writers, definitions: schemas.definitions, namesSenders })),
     imports: stops.add(createImportIntake({ ...common, history: broker.history })),
   };
 }

@@ -6,6 +6,7 @@ import type { Alerts } from '../../alerts/alerts.ts';
 import type { CONTROL_CALLS, LEADER_CALLS } from '../../base/api/grpc-methods.ts';
 import type { Handlers } from '../../base/api/monitor-service.ts';
 import type { Checks } from '../../features/checks/checks.ts';
+import type { Names } from '../../features/names/names.ts';
 import type { Targets } from '../../features/targets/targets.ts';
 import type { Upkeep } from '../../features/upkeep/upkeep.ts';
 import type { RuleSources } from '../../query/promql/prometheus-rules.ts';
@@ -43,6 +44,8 @@ export interface Upcalls {
     readonly tokenHosts: TokenHosts;
     /** A session reports that its agent runs no checks. */
     readonly checks: Pick<Checks, 'votes'>;
+    /** An intake asks whose samples a local name has. */
+    readonly names: Pick<Names, 'place'>;
     /** Prometheus's API lists the targets. */
     readonly targets: Pick<Targets, 'list'>;
     /** The answer to a query names the losses of samples that somebody has accepted. */

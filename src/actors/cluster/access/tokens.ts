@@ -8,6 +8,7 @@ import { invalidArgument, VedetteError } from '../../../core/base/errors.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { formerHostId, instanceName } from '../../../core/base/instances.ts';
 import { FOLLOWER_HOST } from '../../../core/host/kubernetes/rule-source.ts';
+import { withOwnNames } from '../../../core/features/sign-on/host-token.ts';
 import { matchHosts, NO_HOST } from '../../../core/data/model/own-hosts.ts';
 import { durationOf, durationText } from '../../../core/base/text/units.ts';
 import { type Role, TOKEN_HOST_LENGTH_MAX, TOKEN_NAME_LENGTH_MAX, TOKEN_ROLES } from '../../base/api/caller.ts';
@@ -130,7 +131,7 @@ const ALL_HOSTS: readonly string[] = ['*', NO_HOST];
 export function hostsOf({ role, hosts }: Pick<Token, 'role' | 'hosts'>): readonly string[] {
   if (role === 'rules') return [FOLLOWER_HOST];
   if (role === 'agent' && hosts.length === 0) return ALL_HOSTS;
-  return hosts.includes('*') ? [...hosts, NO_HOST] : hosts;
+  return hosts.includes('*') ? [...hosts, NO_HOST] : withOwnNames(hosts);
 }
 
 /**

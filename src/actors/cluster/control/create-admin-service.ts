@@ -39,6 +39,7 @@ import { REQUEST_ROUND_TRIPS, type Rpc } from '../peers/rpc.ts';
 import { hasLink } from '../peers/relay.ts';
 import type { Random } from '../../../streams/random.ts';
 import type { ControlChange } from '../../../core/features/control/control-state.ts';
+import { bodyOf, factsAfterDeletion, nameKind, namesIn } from '../../../core/features/names/host-names.ts';
 
 export interface AdminServicePorts {
   readonly control: ControlGroup;
@@ -79,6 +80,17 @@ const acceptancesToDelete = (host: HostId, { state }: ControlGroup) =>
     .all(acceptanceKind.name)
     .filter(({ body }) => readAcceptance(JSON.parse(body)).host === host)
     .map((document) => ({ ...document, body: '' }));
+
+function changesAfterDeletion(host: HostId, control: ControlGroup) {
+  const names = namesIn(control.state);
+  const freed = factsAfterDeletion(names, host).map(([name, facts]) => ({
+    kind: nameKind.name,
+    name,
+    version: names.versionOf(name),
+    body: bodyOf(facts),
+  }));
+  return [...acceptancesToDelete(host, control), ...freed];
+}
 
 export function createAdminService(ports: AdminServicePorts): AdminService & ControlChanges & { stop(): void } {
   const { control, view, leaderOf, shardOf, clock, random, ask } = ports;
@@ -185,7 +197,7 @@ export function createAdminService(ports: AdminServicePorts): AdminService & Con
       const host = parseHostId(name, 'id');
       const group = shardGroup(shardOf(host));
       await askLeader({ what: 'forget', group, host }, () => leaderOf(group), clock.monotonic() + deadlineMs());
-      for (const documentChanged of acceptancesToDelete(host, control)) await change({ documentChanged });
+      for (const documentChanged of changesAfterDeletion(host, control)) await change({ documentChanged });
     },
     async snapshot(name) {
       const group = parseGroup(name, view.status().shards.length);

@@ -1,7 +1,10 @@
 // The targets of all agents. The leader of the control group keeps them (core/host/scrape-targets/target-roster.ts); other brokers pass calls on to it.
 import { invalidArgument } from '../../../core/base/errors.ts';
-import { parseHostId } from '../../../core/base/ids.ts';
-import { hostIdFrom } from '../../../core/base/instances.ts';
+import { type HostId, parseHostId } from '../../../core/base/ids.ts';
+import { hostIdFrom, instanceName } from '../../../core/base/instances.ts';
+import { isLocalName } from '../../../core/base/net/local-name.ts';
+import { type HostNames, NO_NAMES } from '../../../core/features/names/host-names.ts';
+import { ownIdOf, storedIdOf } from '../../../core/features/names/writers.ts';
 import { vedette } from '../../../core/data/proto/proto.ts';
 import { checkGroupName } from '../../../core/host/scrape-targets/owner.ts';
 import { listTargets } from '../../../core/host/scrape-targets/target-list.ts';
@@ -27,12 +30,15 @@ export interface Targets extends LeaderHandlers<'syncTargets'> {
 export interface TargetsPorts {
   readonly isLeading: () => boolean;
   readonly tokenHosts: TokenHosts;
+  readonly names?: HostNames;
   readonly clock: Clock;
 }
 
 const AGENT_ID_MAX = 200;
 
-export function createTargets({ isLeading, tokenHosts, clock }: TargetsPorts): Targets {
+export function createTargets({ isLeading, tokenHosts, names = NO_NAMES, clock }: TargetsPorts): Targets {
+  const storedName = (name: string, agent: string) =>
+    instanceName(storedIdOf(names, hostIdFrom(name), agent as HostId));
   let kept: TargetRoster | null = null;
   const roster = (): TargetRoster => (kept ??= new TargetRoster(clock.monotonic(), tokenHosts));
 
@@ -46,14 +52,18 @@ export function createTargets({ isLeading, tokenHosts, clock }: TargetsPorts): T
     },
     syncTargets: {
       async admit(stated, { hosts = [] }, next) {
-        hostCheck(hosts)(parseHostId(stated.hostId, 'host_id'));
+        const host = parseHostId(stated.hostId, 'host_id');
+        hostCheck(hosts)(host);
         if (stated.group !== '') checkGroupName(stated.group, 'group');
         if (stated.agentId.length > AGENT_ID_MAX)
           throw invalidArgument('agent_id', `agent_id may have at most ${AGENT_ID_MAX} characters`);
         // An agent must not take a target whose samples it may not store.
         const isAllowed = hostAllowed(hosts);
-        const mayList = ({ isDropped, labels }: vedette.v1.IListedTarget) =>
-          isDropped === true || isAllowed(hostIdFrom(labels?.['instance'] ?? ''));
+        function mayList({ isDropped, labels }: vedette.v1.IListedTarget): boolean {
+          const name = labels?.['instance'] ?? '';
+          const id = hostIdFrom(name);
+          return isDropped === true || isAllowed(id) || (isLocalName(name) && isAllowed(ownIdOf({ host }, id)));
+        }
         const call = vedette.v1.SyncTargetsRequest.create(stated);
         call.added = stated.added.filter(mayList);
         const answer = await next(call);
@@ -66,7 +76,11 @@ export function createTargets({ isLeading, tokenHosts, clock }: TargetsPorts): T
       const current = roster();
       return respond(request.parameters, async (parameters) => {
         const [state, pool] = [parameters.get('state') ?? '', parameters.get('scrapePool') ?? ''];
-        const { data, warnings } = await runWork(listTargets(current, state, pool, clock.monotonic()), clock, signal);
+        const { data, warnings } = await runWork(
+          listTargets(current, state, pool, clock.monotonic(), storedName),
+          clock,
+          signal,
+        );
         return runWork(success(data, warnings), clock, signal);
       });
     },

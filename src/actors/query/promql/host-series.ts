@@ -9,6 +9,8 @@ import { type SeriesSelector, selectSeries } from '../../../core/data/prometheus
 import { type Samples, timeOf } from '../../../core/data/promql/samples.ts';
 import { isInstant, type Selection, spanOf } from '../../../core/data/promql/select.ts';
 import { endsOf } from '../../../core/data/promql/staleness.ts';
+import type { HostNames } from '../../../core/features/names/host-names.ts';
+import { renamingOf } from '../../../core/features/names/renames.ts';
 import type { Work } from '../../../core/base/work.ts';
 import { type Pace, runPaced } from '../../../streams/run-work.ts';
 import type { ReadableShard, Reader, SampleSet } from '../reader/reader.ts';
@@ -23,6 +25,7 @@ export interface HostSeriesRequest {
   readonly selection: Selection;
   readonly selector: SeriesSelector;
   readonly reader: Reader;
+  readonly names?: HostNames | undefined;
   readonly pace: Pace;
   readonly now: Millis;
   readonly signal?: AbortSignal | undefined;
@@ -48,7 +51,9 @@ export async function addHostSeries(request: HostSeriesRequest, results: Results
   async function add(host: HostId, rowTimes: Float64Array): Promise<void> {
     const record = left.get(host);
     left.delete(host);
-    if (record !== undefined) await runPaced(results.add(host, UP, upAt(times, record, rowTimes)), pace);
+    if (record === undefined) return;
+    const endMs = request.names && renamingOf(request.names, record)?.atMs;
+    await runPaced(results.add(host, UP, upAt(times, record, rowTimes, endMs)), pace);
   }
   for await (const batch of rows?.batches ?? []) for (const series of batch) await add(series.host, series.times);
   for (const host of left.keys()) await add(host, new Float64Array(0));
@@ -90,10 +95,13 @@ function timesOf(selection: Selection, now: Millis): Float64Array {
   return Float64Array.from({ length: Math.floor(toMs / every) - first + 1 }, (_, at) => (first + at) * every);
 }
 
-/** @param rows the times of the host's rows. Before its current state began, the host counts as up while rows kept coming. */
-function upAt(times: Float64Array, record: HostRecord, rows: Float64Array): Samples {
+/**
+ * @param rows the times of the host's rows. Before its current state began, the host counts as up while rows kept coming.
+ * @param endMs the time at which it got another name.
+ */
+function upAt(times: Float64Array, record: HostRecord, rows: Float64Array, endMs = Number.POSITIVE_INFINITY): Samples {
   const { state, stateSinceMs = 0, firstSeenMs } = record;
-  const sampleTimes = times.filter((time) => time >= firstSeenMs);
+  const sampleTimes = times.filter((time) => time >= firstSeenMs && time < endMs);
   const ends = endsOf(rows, stateSinceMs);
   let [row, end] = [-1, -1];
   const values = sampleTimes.map((time) => {
@@ -102,7 +110,7 @@ function upAt(times: Float64Array, record: HostRecord, rows: Float64Array): Samp
     while ((ends[end + 1] ?? Number.POSITIVE_INFINITY) <= time) end++;
     return row >= 0 && (end < 0 || (ends[end] ?? 0) <= (rows[row] ?? 0)) ? 1 : 0;
   });
-  return { times: sampleTimes, values, ends: new Float64Array(0) };
+  return { times: sampleTimes, values, ends: Number.isFinite(endMs) ? Float64Array.of(endMs) : new Float64Array(0) };
 }
 
 /** A sample for each row of these hosts. If some are missing, the read of the selection itself reports it. */

@@ -33,7 +33,7 @@ import type { Reader } from '../reader/reader.ts';
 import { maySelectAlerts, selectAlerts } from './alert-series.ts';
 import { derivedHint } from './derived-hint.ts';
 import { hintAtNatives, isForHint } from './missed-natives.ts';
-import { createReadShards } from './read-shards.ts';
+import { createReadShards, type ReadShardsPorts } from './read-shards.ts';
 import { createStepCache, type StepCache, type StepCachePorts } from './step-cache.ts';
 
 export interface PromqlRange {
@@ -124,7 +124,7 @@ function warningsOf({ partials, missing, unconfirmed }: Gathered<FoundSeries>): 
   return warnings;
 }
 
-export interface PromqlPorts extends StepCachePorts {
+export interface PromqlPorts extends StepCachePorts, Pick<ReadShardsPorts, 'names'> {
   readonly directory: Directory;
   readonly clock: Clock;
   readonly reach: ReachShard;

@@ -37,6 +37,7 @@ import { createPartialRanks } from './partial-ranks.ts';
 import { GUESS_LEAD_MS, rangeOf, samplesFor, selectSummarized } from './thinning.ts';
 import { addWholeSeries } from './whole-series.ts';
 import { cutText } from '../../../core/base/text/cut-text.ts';
+import type { HostNames } from '../../../core/features/names/host-names.ts';
 
 /** Rows go on leaving memory while a query pauses. */
 const EVICTION_MARGIN_MS = 1_000;
@@ -44,6 +45,7 @@ const EVICTION_MARGIN_MS = 1_000;
 export interface ReadShardsPorts {
   readonly clock: Clock;
   readonly reader: Reader;
+  readonly names?: HostNames;
 }
 
 export interface ShardsResult extends FoundSeries {
@@ -66,11 +68,11 @@ export function createReadShards(ports: ReadShardsPorts): ReadShards {
     ports.reader.despiteEviction(shards, rangeOf(selection), () => read(shards, selection, signal));
 }
 
-function createReadOnce({ clock, reader }: ReadShardsPorts): ReadShards {
+function createReadOnce({ clock, reader, names }: ReadShardsPorts): ReadShards {
   return async (shards, selection, signal) => {
     const pace = createPace(clock, signal);
     const selector = await runPaced(selectSeries(selection.matchers), pace);
-    const request = { shards, selection, selector, reader, pace, signal, now: clock.now() };
+    const request = { shards, selection, selector, reader, names, pace, signal, now: clock.now() };
     if (isLabelList(selection)) return { ...(await readLabelList(request)), mayKeep: false, cost: NO_COST };
     return (await readInParts(request)) ?? (await readSteps(request)) ?? readWithHistograms(request);
   };

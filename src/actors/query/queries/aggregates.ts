@@ -5,6 +5,8 @@ import type { ReduceRequest } from '../../../core/data/compute/request.ts';
 import { VedetteError } from '../../../core/base/errors.ts';
 import { fullestDisks, isFullestDisk } from '../../../core/data/host-figures/fullest-disk.ts';
 import { withOldAgents, withoutDoubles } from '../../../core/data/host-figures/requests.ts';
+import { countedOnce } from '../../../core/features/names/count-once.ts';
+import type { HostNames } from '../../../core/features/names/host-names.ts';
 import type { ShardId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { vedette } from '../../../core/data/proto/proto.ts';
@@ -31,6 +33,7 @@ export interface AggregatesPorts {
   readonly clock: Clock;
   readonly reach: ReachShard;
   readonly reader: Reader;
+  readonly names?: HostNames;
 }
 
 export function createAggregates(ports: AggregatesPorts): Aggregates {
@@ -76,12 +79,14 @@ export function createAggregates(ports: AggregatesPorts): Aggregates {
     async function read(asked: ReduceRequest): Promise<readonly PartialResult[]> {
       const exact = withoutDoubles(asked);
       const wider = withOldAgents(exact);
-      const gathered = await gathering.gather(wider?.request ?? exact, eventual, signal);
+      const once = countedOnce(wider?.request ?? exact, ports.names?.twins() ?? []);
+      const gathered = await gathering.gather(once?.request ?? wider?.request ?? exact, eventual, signal);
       for (const shard of gathered.missing) missing.add(shard);
       for (const shard of gathered.unconfirmed) unconfirmed.add(shard);
-      if (wider === null) return gathered.partials;
+      const partials = once === null ? gathered.partials : await run(once.join(gathered.partials));
+      if (wider === null) return partials;
       const selected: PartialResult[] = [];
-      for (const partial of gathered.partials) selected.push(await run(wider.select(partial)));
+      for (const partial of partials) selected.push(await run(wider.select(partial)));
       return selected;
     }
     const partials = isFullestDisk(request) ? [await fullestDisks(request, { read, run })] : await read(request);

@@ -32,7 +32,11 @@ function hostJson(host: vedette.v1.IHost): HostAnswer {
     clockSkewMs: host.clockSkewMs ?? 0,
     rejection: host.rejection ?? '',
     jobs: jobsFromProto(host.jobs ?? []),
-    ...listFromProto(host),
+    ...listFromProto({ ...host, directoryId: null }),
+    ...(host.sameAs ? { sameAs: host.sameAs } : {}),
+    ...(host.formerNames?.length ? { formerNames: host.formerNames } : {}),
+    ...(host.exporters?.length ? { exporters: host.exporters } : {}),
+    ...(host.writer ? { writer: host.writer } : {}),
     ...(host.agentVersion ? { agentVersion: host.agentVersion } : {}),
     duplicates: (host.duplicates ?? []).map(({ agentId, address }) => ({
       agentId: agentId ?? '',

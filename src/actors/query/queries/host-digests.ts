@@ -26,10 +26,15 @@ const hashOf = ({ lastSeenMs: _, clockSkewMs: __, ...lasting }: HostRecord): num
 
 export const markOfHost = (record: HostRecord): number => cached(marks, record, hashOf);
 
-export const digestOf = (shard: Shard, records: readonly HostRecord[], now: Millis): vedette.v1.IShardDigest => ({
+export const digestOf = (
+  shard: Shard,
+  records: readonly HostRecord[],
+  now: Millis,
+  markOf = markOfHost,
+): vedette.v1.IShardDigest => ({
   owner: shard.raft.status.leader ?? '',
   hostIds: records.map(({ host }) => host),
-  marks: records.map(markOfHost),
+  marks: records.map(markOf),
   lastSeenMs: records.map(({ host }) => Math.floor(lastSeenOf(shard, host, now))),
   clockSkewsMs: records.map(({ clockSkewMs }) => clockSkewMs),
 });

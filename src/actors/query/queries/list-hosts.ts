@@ -12,6 +12,8 @@ import { limits } from '../../../core/base/limits.ts';
 import { learnHosts, matchHosts } from '../../../core/data/model/own-hosts.ts';
 import type { vedette } from '../../../core/data/proto/proto.ts';
 import { shortList } from '../../../core/base/text/units.ts';
+import { type HostNames, NO_NAMES } from '../../../core/features/names/host-names.ts';
+import { renamingOf } from '../../../core/features/names/renames.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
 import { runWork } from '../../../streams/run-work.ts';
 import { withTimeout } from '../../../streams/time/with-timeout.ts';
@@ -19,7 +21,8 @@ import type { Directory } from '../../cluster/shard/directory.ts';
 import type { Reader } from '../reader/reader.ts';
 import { lastSeenOf, type Shard } from '../../cluster/shard/shard.ts';
 import { checkPatterns, isEventual } from './check-request.ts';
-import { digestOf, markOfHost } from './host-digests.ts';
+import { digestOf } from './host-digests.ts';
+import { markWithNames, otherNamesOf } from './other-names.ts';
 import { decodePageToken, encodePageToken } from './page-token.ts';
 import { isTransient, type ReachShard } from './reach-shard.ts';
 import { toTimestamp } from './timestamps.ts';
@@ -37,6 +40,12 @@ interface Listing {
   readonly identity: string;
   readonly wantsMarks: boolean;
   readonly wantsDigests: boolean;
+  readonly names: HostNames;
+}
+
+interface Found {
+  readonly record: HostRecord;
+  readonly shard: Shard;
 }
 
 /** The result of one broker: its first hosts, whether there are more, and the shards that it could not read. */
@@ -54,7 +63,7 @@ const { hostsMax, listMs, attemptMs, removedListedMs } = limits.queries;
 const NAMED_MAX = 8;
 
 /** @throws VedetteError INVALID_ARGUMENT that names the field. */
-function parseListing(request: vedette.v1.ListHostsRequest, directory: Directory): Listing {
+function parseListing(request: vedette.v1.ListHostsRequest, directory: Directory, names: HostNames): Listing {
   checkPatterns(request.hostIds, 'host_ids');
   if (request.limit > hostsMax)
     throw invalidArgument('limit', `limit must be at most ${hostsMax}, not ${request.limit}; use page_token for more`);
@@ -73,16 +82,17 @@ function parseListing(request: vedette.v1.ListHostsRequest, directory: Directory
     identity,
     wantsMarks: request.wantsMarks,
     wantsDigests: request.wantsDigests,
+    names,
   };
 }
 
-/** Deleted (`retired`) hosts, and targets that were removed a while ago, are listed only if they are requested by name. */
-function shouldList(record: HostRecord, { patterns }: Listing, now: Millis): boolean {
+/** Deleted (`retired`) hosts, former names, and targets that were removed a while ago, are listed only if they are requested by name. */
+function shouldList(record: HostRecord, { patterns, names }: Listing, now: Millis): boolean {
   const { host, state, stateSinceMs = 0 } = record;
   // A node that has left must excuse the jobs of its pods for as long as `job-silent` could begin for them.
   const listedMs = isLeaving(record) ? limits.jobs.beginsWithinMs : removedListedMs;
   const isGone = state === 'retired' || (state === 'removed' && now - stateSinceMs >= listedMs);
-  return !isGone || patterns.includes(host);
+  return (!isGone && renamingOf(names, record) === undefined) || patterns.includes(host);
 }
 
 const listedIn = ({ hosts }: Shard, listing: Listing, now: Millis): HostRecord[] =>
@@ -101,10 +111,15 @@ export function shardsOf(
   return [...new Set(patterns.map((name) => shardOf(parse(name, 'host_ids'))))];
 }
 
-function hostMessage(directory: Directory, record: HostRecord, owner: BrokerId | null): vedette.v1.IHost {
+function hostMessage(
+  directory: Directory,
+  record: HostRecord,
+  owner: BrokerId | null,
+  { names }: Listing,
+): vedette.v1.IHost {
   const { host, state, labels, firstSeenMs, lastSeenMs, stateSinceMs, clockSkewMs, duplicates } = record;
   // The copy in Redis has neither jobs nor services.
-  const own = directory.shards.get(directory.shardOf(host))?.hosts.get(host) ?? {};
+  const own = directory.shards.get(directory.shardOf(host))?.hosts.get(host) ?? record;
   return {
     hostId: host,
     kind: record.kind ?? 'host',
@@ -119,7 +134,29 @@ function hostMessage(directory: Directory, record: HostRecord, owner: BrokerId |
     rejection: record.rejection ?? '',
     ...reportedOf(own),
     ...(stateSinceMs === undefined ? {} : { stateSince: toTimestamp(stateSinceMs) }),
+    lastHeartbeatMs: Math.floor(own.lastSeenMs),
+    ...otherNamesOf(names, own),
   };
+}
+
+function replicaMessage(
+  directory: Directory,
+  { record, shard }: Found,
+  listing: Listing,
+  now: Millis,
+): vedette.v1.IHost {
+  const lastSeenMs = lastSeenOf(shard, record.host, now);
+  const message = hostMessage(directory, { ...record, lastSeenMs }, shard.raft.status.leader, listing);
+  if (listing.wantsMarks) message.mark = markWithNames(listing.names, record);
+  return message;
+}
+
+export interface ListHostsPorts {
+  readonly directory: Directory;
+  readonly clock: Clock;
+  readonly reach: ReachShard;
+  readonly reader: Reader;
+  readonly names?: HostNames;
 }
 
 export interface ListHosts {
@@ -131,7 +168,9 @@ export interface ListHosts {
   list(request: vedette.v1.ListHostsRequest, forwarded: boolean): Promise<vedette.v1.IListHostsResponse>;
 }
 
-export function createListHosts(directory: Directory, clock: Clock, reach: ReachShard, reader: Reader): ListHosts {
+export function createListHosts({ directory, clock, reach, reader, names = NO_NAMES }: ListHostsPorts): ListHosts {
+  const markOf = (record: HostRecord) => markWithNames(names, record);
+
   /** The shards that can be read on this broker. */
   async function readable(shards: readonly ShardId[], eventual: boolean): Promise<Shard[]> {
     const replicas = shards.flatMap((shard) => directory.shards.get(shard) ?? []);
@@ -147,12 +186,12 @@ export function createListHosts(directory: Directory, clock: Clock, reach: Reach
     const now = clock.now();
     const missing = shards.filter((shard) => !read.some(({ id }) => id === shard));
     if (listing.wantsDigests) {
-      const digests = read.map((shard) => digestOf(shard, listedIn(shard, listing, now), now));
+      const digests = read.map((shard) => digestOf(shard, listedIn(shard, listing, now), now, markOf));
       return { hosts: [], more: false, missing, digests };
     }
     const found = read.flatMap((shard) => listedIn(shard, listing, now).map((record) => ({ record, shard })));
     found.sort((a, b) => (a.record.host < b.record.host ? -1 : 1));
-    const hosts = found.slice(0, listing.limit).map(({ record, shard }) => replicaMessage(record, shard, listing));
+    const hosts = found.slice(0, listing.limit).map((one) => replicaMessage(directory, one, listing, now));
     return { hosts, more: found.length > listing.limit, missing };
   }
 
@@ -226,13 +265,6 @@ export function createListHosts(directory: Directory, clock: Clock, reach: Reach
     };
   }
 
-  function replicaMessage(record: HostRecord, shard: Shard, { wantsMarks }: Listing): vedette.v1.IHost {
-    const lastSeenMs = lastSeenOf(shard, record.host, clock.now());
-    const message = hostMessage(directory, { ...record, lastSeenMs }, shard.raft.status.leader);
-    if (wantsMarks) message.mark = markOfHost(record);
-    return message;
-  }
-
   /** Null if the replicas must be asked. */
   async function fromReader(listing: Listing): Promise<Part | null> {
     const { eventual, shards, matches, afterHost, limit } = listing;
@@ -244,13 +276,13 @@ export function createListHosts(directory: Directory, clock: Clock, reach: Reach
     const page = found.slice(0, limit);
     const hosts = page
       .filter((record) => shouldList(record, listing, clock.now()))
-      .map((record) => hostMessage(directory, record, directory.leaderOf(directory.shardOf(record.host))));
+      .map((record) => hostMessage(directory, record, directory.leaderOf(directory.shardOf(record.host)), listing));
     return { hosts, more: found.length > limit, through: page.at(-1)?.host, missing: [] };
   }
 
   return {
     async list(request, forwarded) {
-      const listing = parseListing(request, directory);
+      const listing = parseListing(request, directory, names);
       const {
         hosts,
         more,

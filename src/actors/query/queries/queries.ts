@@ -1,14 +1,11 @@
 // Queries for the rows of a host, and the lists of hosts and brokers. A replica on this broker answers, or another broker.
-import type { Clock } from '../../../streams/time/clock.ts';
 import { createPace } from '../../../streams/run-work.ts';
-import type { Directory } from '../../cluster/shard/directory.ts';
 import type { MonitorService } from '../../base/api/monitor-service.ts';
 import { isEventual } from './check-request.ts';
-import { createListHosts } from './list-hosts.ts';
+import { createListHosts, type ListHostsPorts } from './list-hosts.ts';
 import { parseRowsQuery, readPage } from './host-rows.ts';
 import { batchGetMetrics, streamMetrics } from './many-metrics.ts';
-import type { ReachShard, ShardQuery } from './reach-shard.ts';
-import type { Reader } from '../reader/reader.ts';
+import type { ShardQuery } from './reach-shard.ts';
 import { unavailable } from '../../../core/base/errors.ts';
 import { timeoutFactorFor } from '../../../core/data/history/timeout-factor.ts';
 import type { vedette } from '../../../core/data/proto/proto.ts';
@@ -18,15 +15,9 @@ export type Queries = Pick<
   'getMetrics' | 'streamMetrics' | 'batchGetMetrics' | 'listHosts' | 'listBrokers'
 >;
 
-export interface QueriesPorts {
-  readonly directory: Directory;
-  readonly clock: Clock;
-  readonly reach: ReachShard;
-  readonly reader: Reader;
-}
-
-export function createQueries({ directory, clock, reach, reader }: QueriesPorts): Queries {
-  const hosts = createListHosts(directory, clock, reach, reader);
+export function createQueries(ports: ListHostsPorts): Queries {
+  const { directory, clock, reach, reader } = ports;
+  const hosts = createListHosts(ports);
 
   const getMetrics: Queries['getMetrics'] = async (request, { forwarded, signal }) => {
     const query = parseRowsQuery(request, clock.now());

@@ -1,7 +1,7 @@
 // Reduces the hosts that have selected series in a series store. Worker threads cannot read the store, so this runs on the main thread, with
 // pauses, series by series. It includes the rows of these hosts, because a series may have samples in both places.
 import type { PartialResult } from '../../../core/data/compute/partial.ts';
-import type { ReduceRequest } from '../../../core/data/compute/request.ts';
+import { endOfHost, type ReduceRequest } from '../../../core/data/compute/request.ts';
 import { SeriesCells, SLICE_SAMPLES } from '../../../core/data/compute/series-cells.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { labelsOfHost } from '../../../core/data/model/labels.ts';
@@ -29,8 +29,9 @@ export function* reduceStored(hosts: readonly FoundHost[], request: ReduceReques
   let missingThroughMs: Millis | null = null;
   for (const host of hosts) {
     const labels = host.shard.goneLabels?.get(host.id) ?? labelsOfHost(host.shard.hosts.get(host.id));
-    for (const series of yield* seriesOf(host)) {
-      const parts = partsOf(series, request);
+    const range = { startMs: request.startMs, endMs: Math.min(request.endMs, endOfHost(request, host.id) - 1) };
+    for (const series of range.endMs < range.startMs ? [] : yield* seriesOf(host)) {
+      const parts = partsOf(series, range);
       const samples = measuredOf(parts);
       if (samples.times.length === 0) yield 200;
       else

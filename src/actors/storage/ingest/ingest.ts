@@ -1,7 +1,7 @@
 // All sessions of agents with this broker, and the heartbeats received in them.
 import { unavailable, VedetteError } from '../../../core/base/errors.ts';
 import { createHistogram, type Histogram } from '../../../core/data/model/histogram.ts';
-import type { Millis } from '../../../core/base/ids.ts';
+import type { HostId, Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { isProtocolForwarder } from '../../../core/data/protocols/reporting-hosts.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
@@ -34,6 +34,8 @@ export interface Ingest {
   warnOfDuplicates(hosts: readonly HostDuplicate[]): void;
   /** Asks this many agents to report to the broker at this address instead. */
   moveSessions(count: number, address: string): void;
+  /** The host of the agent that has a session on this connection. */
+  hostAt(connection: string): HostId | undefined;
   /** Returns the agents, to ask them for their statecharts. */
   agents(): OtherProcess[];
   /** Likewise, to search their logs. */
@@ -68,6 +70,8 @@ export interface IngestPorts extends Pick<ReportSessionPorts, 'hasNoChecks' | 'r
   readonly config: () => ClusterConfig;
   /** The longest time that a request may have waited for this broker's processor. */
   readonly recentWaitMs: () => Millis;
+  /** False while a broker that would drop the ids of directories from the records of hosts may lead a shard. */
+  readonly keepsDirectories?: () => boolean;
   readonly sessionsMax?: number;
   /** Notes when the rows of a followed host are submitted and stored. */
   readonly steps?: { readonly aroundRouter: (router: Gatherer) => Gatherer };
@@ -78,12 +82,33 @@ function routerOf({ directory, clock, random, steps }: IngestPorts): Gatherer {
   return steps?.aroundRouter(gatherer) ?? gatherer;
 }
 
+/** Finds the sessions of agents. */
+function createSessionIndex() {
+  const byAgent = new Map<string, ReportSession>();
+  const byConnection = new Map<string | undefined, { readonly host: HostId; readonly session: ReportSession }>();
+  return {
+    note(session: ReportSession, { agent, host, agentVersion }: ReceivedHeartbeat, connection?: string): void {
+      // The agent is '' if the session reports for many hosts, as for remote write.
+      if (agent !== '') byAgent.set(agent, session);
+      if (agentVersion !== undefined) byConnection.set(connection, { host, session });
+    },
+    forget(session: ReportSession, connection?: string): void {
+      if (byAgent.get(session.agent) === session) byAgent.delete(session.agent);
+      if (byConnection.get(connection)?.session === session) byConnection.delete(connection);
+    },
+    hostAt: (connection: string) => byConnection.get(connection)?.host,
+    warnOfDuplicates(hosts: readonly HostDuplicate[]): void {
+      for (const host of hosts) for (const { agent } of host.agents) byAgent.get(agent)?.warnOfDuplicate(host);
+    },
+  };
+}
+
 export function createIngest(ports: IngestPorts): Ingest {
   const { directory, clock, sessionsMax = limits.ingest.sessionsMax } = ports;
   const router = routerOf(ports);
   const sessions = new Set<ReportSession>();
   const room = createSessionRoom(sessionsMax);
-  const byAgent = new Map<string, ReportSession>();
+  const index = createSessionIndex();
   /** Keyed by agent and host, because several agents may report under one host id. */
   const heartbeats = new Map<string, ReceivedHeartbeat & { readonly at: Millis }>();
   const forwarders = new Set<ReportSession>();
@@ -145,9 +170,9 @@ export function createIngest(ports: IngestPorts): Ingest {
         shardOf: (host) => directory.shardOf(host),
         beat: (beat) => {
           if (isProtocolForwarder(beat)) forwarders.add(session);
-          // The agent is '' if the session reports for many hosts, as for remote write.
-          if (beat.agent !== '') byAgent.set(beat.agent, session);
-          heartbeats.set(`${beat.agent} ${beat.host}`, { ...beat, at: clock.monotonic() });
+          index.note(session, beat, context.connection);
+          const held = ports.keepsDirectories?.() === false && { directoryId: '' };
+          heartbeats.set(`${beat.agent} ${beat.host}`, { ...beat, ...held, at: clock.monotonic() });
         },
         addWaitingBytes,
         isOverloaded: () => waitingBytes > limits.ingest.waitingBytesMax,
@@ -156,7 +181,7 @@ export function createIngest(ports: IngestPorts): Ingest {
           if (sessions.delete(session)) leave();
           trouble.endedAt = clock.monotonic();
           if (forwarders.delete(session)) trouble.forwarderLostAt = trouble.endedAt;
-          if (byAgent.get(session.agent) === session) byAgent.delete(session.agent);
+          index.forget(session, context.connection);
         },
       });
       sessions.add(session);
@@ -173,13 +198,12 @@ export function createIngest(ports: IngestPorts): Ingest {
       }
       return beats;
     },
-    warnOfDuplicates(hosts) {
-      for (const host of hosts) for (const { agent } of host.agents) byAgent.get(agent)?.warnOfDuplicate(host);
-    },
+    warnOfDuplicates: index.warnOfDuplicates,
     moveSessions(count, address) {
       // Move the newest sessions: they probably came here while another broker was down.
       for (const session of [...sessions].slice(-count)) session.move(address);
     },
+    hostAt: index.hostAt,
     agents: () => [...sessions].flatMap(({ machines }) => (machines === null ? [] : [machines])),
     logAgents: () => [...sessions].flatMap((session) => session.logAgent() ?? []),
     get sessions() {

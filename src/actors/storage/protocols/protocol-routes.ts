@@ -4,6 +4,7 @@ import { opentelemetry, vedette } from '../../../core/data/proto/proto.ts';
 import { type HttpRequest, reply, type Route } from '../../base/api/http-route.ts';
 import { route } from '../../base/api/route.ts';
 import type { SampleIntake } from './sample-intake.ts';
+import { addressIn } from './writers.ts';
 
 const { ExportMetricsServiceResponse, Status } = opentelemetry.proto.collector.metrics.v1;
 const { WriteFormat } = vedette.v1;
@@ -18,10 +19,20 @@ const MESSAGES = new Map([
 const isJson = (headers: HttpRequest['headers']): boolean =>
   /^application\/json\b/i.test(String(headers['content-type']));
 
+/** It only tells two servers apart, and gives no rights. So a proxy's word is enough. */
+const senderAddressOf = ({ headers, connection }: Omit<HttpRequest, 'params'>): string =>
+  String(headers['x-forwarded-for'] ?? '')
+    .split(',')[0]
+    ?.trim() || addressIn(connection);
+
 export function protocolRoutes(intake: Pick<SampleIntake, 'write'>): Route[] {
-  const write = (format: vedette.v1.WriteFormat, { body, caller, signal, connection }: Omit<HttpRequest, 'params'>) =>
+  const write = (
+    format: vedette.v1.WriteFormat,
+    { body, caller, signal, connection }: Omit<HttpRequest, 'params'>,
+    senderAddress = '',
+  ) =>
     intake.write(
-      { format, body: body instanceof Uint8Array ? body : null },
+      { format, body: body instanceof Uint8Array ? body : null, senderAddress },
       { hosts: caller?.hosts ?? [], signal, connection },
     );
   /** The broker counts the request for its alert, and answers with the same error. */
@@ -33,7 +44,7 @@ export function protocolRoutes(intake: Pick<SampleIntake, 'write'>): Route[] {
     // After these two errors, a sender may try another format, as vmagent does. So they raise no alert.
     const wrongEncoding = encodingError(request.headers, 'snappy');
     if (wrongEncoding !== null) throw wrongEncoding;
-    const answer = await write(remoteWriteFormat(request.headers), request);
+    const answer = await write(remoteWriteFormat(request.headers), request, senderAddressOf(request));
     // A sender of version 2.0 takes an answer without these for one from a receiver that has not understood it.
     const headers = {
       'X-Prometheus-Remote-Write-Samples-Written': String(answer.stored ?? 0),

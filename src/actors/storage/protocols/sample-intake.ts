@@ -28,11 +28,11 @@ import { createQueryQueue } from '../../../streams/concurrency.ts';
 import type { Random } from '../../../streams/random.ts';
 import { repeat } from '../../../streams/time/repeat.ts';
 import { runWork, whenAborted } from '../../../streams/run-work.ts';
-import { hostCheck } from '../../cluster/access/tokens.ts';
 import { TOKEN_HOST_LENGTH_MAX, TOKEN_HOSTS_MAX } from '../../base/api/caller.ts';
 import type { CallContext } from '../../base/api/monitor-service.ts';
 import { uncompressSnappy } from '../../base/stores/snappy.ts';
 import type { RefusedSamples } from '../../cluster/shard/row-proposal.ts';
+import { moved, type Origin, originOf, type WriterPorts } from './writers.ts';
 
 /** The samples of a request that were not stored. */
 interface Refusal {
@@ -77,6 +77,7 @@ export interface SampleIntakePorts {
   readonly sink: SampleSink;
   /** Is told which hosts report. */
   readonly hosts: ReportingHosts;
+  readonly writers?: WriterPorts;
   readonly intern: InternSchema;
   /** The pool of the cache behind `intern`. Without it, the intake has its own. */
   readonly definitions?: DefinitionPool;
@@ -105,6 +106,7 @@ interface Request {
   readonly measure?: () => Work<number>;
   readonly read: (batch: SampleBatch) => Work<void>;
   readonly checkHost: (host: HostId) => void;
+  readonly place?: Origin['place'];
   readonly showsLife: boolean;
   readonly signal?: AbortSignal | undefined;
   readonly sender?: string | undefined;
@@ -139,9 +141,8 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
     });
   });
 
-  function* recordsOf({ read, showsLife }: Request, batch: SampleBatch): Work<readonly SampleRecord[]> {
+  function* recordsOf({ read }: Request, batch: SampleBatch): Work<readonly SampleRecord[]> {
     yield* read(batch);
-    if (showsLife) hosts.note(batch, clock.monotonic());
     return yield* batch.records(intern);
   }
 
@@ -175,10 +176,14 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
         isImport,
         namesSenders,
       });
-      const records = await readInTurn(request, batch, own.signal);
+      const sent = await readInTurn(request, batch, own.signal);
+      const placing = request.place?.(sent, batch.deltas) ?? null;
+      const ids = placing && (await placing);
+      const records = moved(sent, ids);
+      if (request.showsLife) hosts.note(batch, clock.monotonic(), ids);
       counted = batch.accepted + batch.parts;
       waiting.samples += counted;
-      const taken = takenOf(batch, await sink.store(records, batch.deltas, own.signal, request.sender));
+      const taken = takenOf(batch, await sink.store(records, moved(batch.deltas, ids), own.signal, request.sender));
       for (const refused of batch.refusals.all) request.refused?.(refused);
       return taken;
     } finally {
@@ -192,7 +197,7 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
   return {
     known: blocks,
     async write(request, caller, own) {
-      const response = await write(take, request, caller, { refused: ports.refused, ...own });
+      const response = await write(take, ports.writers ?? {}, request, caller, { refused: ports.refused, ...own });
       // Agents of 0.7.0 send native histograms only after an answer with this field.
       return { storesHistograms: true, ...response };
     },
@@ -234,18 +239,20 @@ const FINAL_CODES = new Set(['INVALID_ARGUMENT', 'RESOURCE_EXHAUSTED', 'PERMISSI
 
 async function write(
   take: (request: Request) => Promise<Taken>,
-  { format, body, moreBodies, hosts: allowed, noHeartbeats, unreadable }: vedette.v1.IWriteRequest,
+  writers: WriterPorts,
+  request: vedette.v1.IWriteRequest,
   caller: Parameters<SampleIntake['write']>[1],
   own: Pick<Request, 'times' | 'refused'>,
 ): Promise<vedette.v1.IWriteResponse> {
+  const { format, body, moreBodies, hosts: allowed, noHeartbeats, unreadable } = request;
   const way = format === OTLP_JSON || format === OTLP_PROTOBUF ? 'OTLP' : 'remote write or a scrape';
   const refused = (one: Refused) => own.refused?.({ ...one, reason: `of ${way}: ${one.reason}` });
   try {
     if (unreadable) throw invalidArgument('body', unreadable);
-    const checks = [hostCheck(caller.hosts ?? []), hostCheck(checkedPatterns(allowed ?? []))];
+    const origin = originOf(writers, request, caller, [caller.hosts ?? [], checkedPatterns(allowed ?? [])]);
     const { stored, samples, reason, histograms, exemplars, warning } = await take({
       ...readerOf(format ?? REMOTE_WRITE_1, body ?? new Uint8Array(0), moreBodies ?? []),
-      checkHost: (host) => checks.forEach((check) => check(host)),
+      ...origin,
       showsLife: noHeartbeats !== true,
       signal: caller.signal,
       sender: caller.connection,

@@ -15,6 +15,7 @@ import { paintFor } from '../../common/print/paint.ts';
 import { printable } from '../../common/print/printable.ts';
 import { hint } from '../../common/process/process.ts';
 import { LOOKBACK_MS } from '../own-scrapes.ts';
+import { withStoredNames } from '../stored-names.ts';
 import { openPrometheus, settingsOf, startOfData, systemFlags, vedetteApi } from '../systems.ts';
 import { versionOfServer } from '../version.ts';
 import { DOUBTS, type Findings, lasting, noFindings, type Systems } from './comparison.ts';
@@ -105,10 +106,17 @@ async function versionNote({ prometheus }: Systems, config: Record<string, unkno
 }
 
 async function runCompare(values: Values, client: AdminClient) {
-  const from = openPrometheus(values);
+  const sent = openPrometheus(values);
   const { retention } = await client.ask(adminDefinition.GetStatus, {});
+  const { from, withoutForeign } = await withStoredNames(values, sent);
   const { config, external } = await settingsOf(from);
-  const systems = { from, prometheus: from.api, vedette: vedetteApi(client), external, ...(await surveyTargets(from)) };
+  const systems = {
+    from,
+    prometheus: from.api,
+    vedette: withoutForeign(vedetteApi(client)),
+    external,
+    ...(await surveyTargets(from)),
+  };
   const past = await orFailure(comparePast(systems, values, retention?.samplesMs ?? Number.POSITIVE_INFINITY));
   const present = await comparePresent(systems);
   const areas = [...present, ['samples', past] as const];

@@ -1,4 +1,5 @@
 // Assembles an agent from its flags.
+import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import { announceChanges } from '../../../actors/agent/watch/changes/announce-changes.ts';
@@ -6,6 +7,7 @@ import { hostFacts } from '../../../actors/agent/watch/host/system.ts';
 import { type CounterFile, counterFileAt } from '../../../actors/agent/watch/host/counter-file.ts';
 import { findCadvisor } from '../../../actors/agent/watch/node-metrics/find-cadvisor.ts';
 import { createProcCollector, type ProcCollectorPorts } from '../../../actors/agent/proc-collector.ts';
+import { keepOwnName } from '../../../actors/agent/own-name.ts';
 import { openSchemaTable } from '../../../actors/agent/schema-table.ts';
 import { type AgentServices, createAgent } from '../../../actors/agent/agent.ts';
 import type { Collector } from '../../../actors/agent/collector.ts';
@@ -48,17 +50,19 @@ import {
   textfileOf,
 } from './flags.ts';
 import { loadScraping, loadWanted } from './optional-parts.ts';
-import { openQueues } from './queues.ts';
+import { lastUseOf, openQueues } from './queues.ts';
 
 export const agentCommand: Command = {
   name: 'agent',
   summary: SUMMARIES.agent,
   flags: agentFlags,
-  run: async (values) => runAgent(withWatched(values)),
+  async run(values) {
+    warnOfBrokenAddon();
+    return runAgent(withWatched(values));
+  },
 };
 
 async function runAgent(values: Values): Promise<number> {
-  warnOfBrokenAddon();
   const hostId = parseHostName(values.text('host-id'), 'host-id');
   const intervalMs = intervalOf(values);
   const allLabels = labelsOf(values);
@@ -82,6 +86,7 @@ async function runAgent(values: Values): Promise<number> {
   const isScraping = hasOwnPages || targets.length > 0 || watchConfig !== null || hasRecords(disk, scrapes);
   const { scraping: loaded, checks, journal, tls, counting } = await loadWanted(values, isScraping);
   const startLogs = await logsOf(values);
+  const named = { hostId, newKey: randomUUID, lastUsedMs: lastUseOf(directory) };
   return runReporter(`agent ${hostId}`, values, (ports) => {
     const { clock, warn } = ports;
     // With many targets, the heap is large and V8 collects it by itself. A forced collection would pause the agent for seconds.
@@ -118,8 +123,7 @@ async function runAgent(values: Values): Promise<number> {
       ...(tls && { tlsClient: tls.tlsClient, certificatesFile: fileOf('certificates') }),
       counterFile: counterFileAt(`${directory}/counters`, { mayWrite, warn, runtimeDirectory }),
     });
-    const all = found && alsoListing(found, [counts, collector]);
-    const listed = isInstalledAs('agent', values) ? keepOwnList(directory, clock, all) : all;
+    const listed = listedServices(values, clock, found && alsoListing(found, [counts, collector]));
     return createAgent({
       ...ports,
       hostId,
@@ -150,6 +154,7 @@ async function runAgent(values: Values): Promise<number> {
       }),
       ...(journal && { startLastWords: (broker) => journal.start({ ...ports, hostId, broker, failingThings }) }),
       startChanges: (broker) => startChanges({ ...ports, ...host, ...naming, ...counts, hostId, broker }, mayWrite),
+      startOwnName: (broker) => keepOwnName({ ...ports, ...named, broker, file: fileOf('name') }),
       announcer,
       searchLogs: logs?.search,
       queue,
@@ -157,6 +162,12 @@ async function runAgent(values: Values): Promise<number> {
     });
   });
 }
+
+const listedServices = (
+  values: Values,
+  clock: Parameters<typeof keepOwnList>[1],
+  all: Parameters<typeof keepOwnList>[2],
+) => (isInstalledAs('agent', values) ? keepOwnList(values.text('data'), clock, all) : all);
 
 const filesOfCollector = (fileOf: (name: string) => CounterFile) => ({
   unitsFile: fileOf('unit-problems'),

@@ -34,6 +34,7 @@ export async function loadScraping() {
   const { startScraper } = await import('../../../actors/agent/watch/scrape/scraper.ts');
   const { fetchPage } = await import('../../../actors/transports/fetch-page.ts');
   const { withTargetSync } = await import('../../../actors/agent/watch/scrape/target-sync.ts');
+  const { createIsNear } = await import('../../../actors/transports/host/near.ts');
   type Ports = Parameters<typeof withTargetSync>[0] & Omit<ScraperPorts, 'fetchPage'>;
   return {
     start: (options: ReturnType<typeof httpOptionsOf>, ports: Ports) =>
@@ -41,6 +42,8 @@ export async function loadScraping() {
         const scraper = startScraper({
           ...ports,
           ...sharing,
+          // The agents of a group share their targets, so an address means the same to all of them.
+          isNear: ports.group === '' ? createIsNear(ports.clock) : undefined,
           fetchPage: (url, signal, own) =>
             fetchPage(url, signal, { ...options, ...own, headers: { ...own?.headers, ...options.headers } }),
         });

@@ -1,5 +1,7 @@
 // Opens the agent's data directory and its queues.
 import { basename } from 'node:path';
+import { modifiedMs } from '../../../actors/agent/watch/changes/finder.ts';
+import { namesIn } from '../../../actors/agent/watch/host/files.ts';
 import type { LastWordsPorts } from '../../../actors/agent/watch/last-words.ts';
 import { isSystemError, isUnwritable, type Disk } from '../../../actors/base/stores/disk/disk.ts';
 import { dropStaleTails, withTailOf, withTails } from '../../../actors/base/stores/queue/queue-tails.ts';
@@ -7,6 +9,7 @@ import { openQueue } from '../../../actors/base/stores/queue/queue.ts';
 import { createWaitingDisk } from '../../../actors/base/stores/disk/waiting-disk.ts';
 import { crc32c } from '../../../actors/base/stores/native-functions.ts';
 import { describeError } from '../../../core/base/errors.ts';
+import type { Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { fail } from '../../common/process/process.ts';
 import { protectData } from '../../common/process/protect-data.ts';
@@ -49,6 +52,12 @@ export function openQueues(disk: Disk, directory: string, { clock, warn }: Pick<
   const withTail = runtimeDirectory ? withTailOf(ownDisk, schemas, runtimeDirectory) : null;
   const queue = queueIn(`${directory}/queue`, warn, ownDisk, withTail?.moveTail);
   return { queueIn, schemaDisk: withTail ?? ownDisk, queue, runtimeDirectory, mayWrite: () => !ownDisk.isWaiting() };
+}
+
+/** The last change of the files that an agent writes while it runs, or when it stops; 0 for a new directory. Call it before `openQueues`. */
+export function lastUseOf(directory: string): Millis {
+  const queued = namesIn(`${directory}/queue`).map((name) => `queue/${name}`);
+  return Math.max(...['counters', ...queued].map((name) => modifiedMs(`${directory}/${name}`)));
 }
 
 /** A wrong --data ends the agent. A disk that is full or read-only does not. */

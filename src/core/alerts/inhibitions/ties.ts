@@ -27,6 +27,7 @@ import { serversOf, type Traffic } from './traffic.ts';
 export interface TiedHost extends NamedHost {
   readonly services: readonly HostService[];
   readonly portUnits?: PortUnits;
+  readonly sameAs?: string;
 }
 
 export interface Surroundings {
@@ -249,8 +250,10 @@ function thingTies(alert: Tied, rule: Rule, around: Surroundings): Ties {
   return isLagging ? { ...NO_TIES, things, needs, lagMs: usualLagMs + Math.round(rangeMs) } : NO_TIES;
 }
 
-/** A page at node_exporter's port is a target only beside an agent (shard/hosts/host-kind.ts). Its scrapes fail with that agent's host. */
+/** The scrapes of an exporter fail with the host of its machine. One that has never answered is known only by node_exporter's port. */
 function machineOf(target: string, { hosts, findHost }: Surroundings): string {
+  const joined = hosts.get(target)?.sameAs;
+  if (joined !== undefined) return joined;
   const name = /^(.+):9100$/.exec(instanceName(target))?.[1];
   return name === undefined || hosts.get(target)?.kind !== 'target' ? '' : findHost(name);
 }

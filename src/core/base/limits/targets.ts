@@ -1,4 +1,4 @@
-// Limits of the list of targets, and of the groups of agents that share them.
+// Limits of the list of targets, of the groups of agents that share them, and of the names of machines.
 import { KIB, MIB } from './units.ts';
 
 export const targets = {
@@ -34,4 +34,27 @@ export const targets = {
   problemMax: 1_500,
   /** The objects of Kubernetes with a problem that one agent names. Its log has all. */
   objectProblemsMax: 50,
+} as const;
+
+export const names = {
+  /**
+   * The local names, exporters beside agents and former names of hosts that a cluster remembers. Beyond that, a local target is stored under
+   * the name of its host, and further exporters and former names are listed as hosts.
+   */
+  stored: { max: 50_000, lengthMax: 8 * MIB },
+  /** The local names, such as `localhost:9100`, that one machine may have. Its further ones are stored under its own name. */
+  localMax: 2_000,
+  /** After this time without samples, another machine may continue a local name that is not on loopback, or that no agent has. */
+  silentMs: 2 * 60_000,
+  /** How often the leader looks for exporters beside agents, and how many it joins at a time. */
+  everyMs: 10_000,
+  joinsAtOnce: 200,
+  /** An exporter is parted from its agent when their times of boot have differed for this long. PromQL looks back five minutes. */
+  apartMs: 6 * 60_000,
+  /** Figures may be derived from an exporter for this long after it was joined. */
+  derivedMs: 60_000,
+  /** A heartbeat of a former name may be this much later than the start under the new name. */
+  slackMs: 3_000,
+  /** The former names and the exporters that the list of hosts has for one host. */
+  listedMax: 10,
 } as const;

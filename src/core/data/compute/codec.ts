@@ -55,6 +55,7 @@ export function encodeRequest({ request, shards, readFrom }: PartRequest): Uint8
     screen: request.screen ?? null,
     inThread: request.inThread ?? null,
     onlyNames: request.onlyNames ?? null,
+    hostEnds: { ...request.hostEnds },
   }).finish();
 }
 
@@ -65,7 +66,8 @@ export function decodeRequest(bytes: Uint8Array): PartRequest {
   const top = k === 0 ? null : { k, lowest, rest };
   const fn = parseFunction(message.fn);
   const range = { startMs, endMs, stepMs: stepMs === 0 ? null : stepMs };
-  const hints = { ...screenFrom(message.screen), ...(message.inThread && { inThread: true }) };
+  const ends = Object.keys(message.hostEnds).length > 0 && { hostEnds: message.hostEnds };
+  const hints = { ...screenFrom(message.screen), ...(message.inThread && { inThread: true }), ...ends };
   return {
     request: { fn, metrics, hosts, labels, by, ...range, top, ...hints, ...(message.onlyNames && { onlyNames: true }) },
     shards,

@@ -13,6 +13,8 @@ export interface ReduceRequest {
   readonly metrics: readonly string[];
   /** Names or globs. Empty selects all. */
   readonly hosts: readonly string[];
+  /** By host: its samples from this time on do not count. Only for series that are in no rows (features/names/count-once.ts). */
+  readonly hostEnds?: Readonly<Record<string, Millis>>;
   /** Values that labels of the series or of the host must have: names or globs. '' matches a missing label. */
   readonly labels: Readonly<Record<string, string>>;
   /** `host`, `metric`, `series` (series-group.ts), or a label of the series or of the host. Empty puts everything into one group. */
@@ -34,6 +36,9 @@ export interface ReduceRequest {
 }
 
 export type Range = Pick<ReduceRequest, 'startMs' | 'endMs' | 'stepMs'>;
+
+export const endOfHost = ({ hostEnds = {} }: ReduceRequest, host: string): Millis =>
+  Object.hasOwn(hostEnds, host) ? (hostEnds[host] ?? 0) : Number.POSITIVE_INFINITY;
 
 export const stepsOf = ({ startMs, endMs, stepMs }: Range): number =>
   stepMs === null ? 1 : Math.floor(endMs / stepMs) - Math.floor(startMs / stepMs) + 1;

@@ -47,6 +47,8 @@ export interface ServiceList extends HostSystem {
   readonly services?: readonly HostService[];
   readonly portUnits?: PortUnits;
   readonly addresses?: readonly string[];
+  /** The hash of the key in its agent's directory (agent/own-name.ts). */
+  readonly directoryId?: string;
 }
 
 const { listMax, listBytesMax, nameMax, runsInMax, reasonMax, remedyMax, portsMax, addressesMax } = limits.services;
@@ -89,7 +91,8 @@ export const sameLists = (a: ServiceList, b: ServiceList = {}): boolean =>
   sameLabels(a.portUnits ?? {}, b.portUnits ?? {}) &&
   String(a.addresses ?? []) === String(b.addresses ?? []) &&
   (a.distribution ?? '') === (b.distribution ?? '') &&
-  (a.kernel ?? '') === (b.kernel ?? '');
+  (a.kernel ?? '') === (b.kernel ?? '') &&
+  (a.directoryId ?? '') === (b.directoryId ?? '');
 
 function cut(text: string, max: number): string {
   const characters = Array.from(text.slice(0, 2 * max + 1));
@@ -125,7 +128,9 @@ export function listFromProto({
   addresses,
   distribution,
   kernel,
+  directoryId,
 }: vedette.v1.IServiceList): HostSystem & {
+  directoryId?: string;
   services: HostService[];
   portUnits?: PortUnits;
   addresses?: string[];
@@ -140,6 +145,7 @@ export function listFromProto({
     ...(ips.length > 0 && { addresses: ips.slice(0, addressesMax) }),
     ...(distribution ? { distribution: cut(distribution, runsInMax) } : {}),
     ...(kernel ? { kernel: cut(kernel, runsInMax) } : {}),
+    ...(directoryId ? { directoryId: cut(directoryId, runsInMax) } : {}),
   };
 }
 
@@ -149,10 +155,12 @@ export const listToProto = ({
   addresses = [],
   distribution,
   kernel,
+  directoryId,
 }: ServiceList): vedette.v1.IServiceList => ({
   services: services.map(({ upstreams = [], ...service }) => ({ ...service, upstreams: [...upstreams] })),
   portUnits,
   addresses: addresses.slice(0, addressesMax),
   ...(distribution ? { distribution } : {}),
   ...(kernel ? { kernel } : {}),
+  ...(directoryId ? { directoryId } : {}),
 });

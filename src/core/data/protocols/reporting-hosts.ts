@@ -22,11 +22,16 @@ export class ReportingHosts {
   /** For each host, the time of its last report, and the last `up` for each value of the label `job`. */
   readonly #hosts = new Map<HostId, { at: Millis; readonly jobs: Map<string, Reported> }>();
 
-  /** @param now a monotonic time. */
-  note({ hosts, ups }: Pick<SampleBatch, 'hosts' | 'ups'>, now: Millis): void {
-    for (const host of hosts) cached(this.#hosts, host, () => ({ at: now, jobs: new Map() })).at = now;
+  /** @param now a monotonic time. @param ids the names under which some of the hosts are stored. */
+  note(
+    { hosts, ups }: Pick<SampleBatch, 'hosts' | 'ups'>,
+    now: Millis,
+    ids?: ReadonlyMap<HostId, HostId> | null,
+  ): void {
+    const idOf = (host: HostId) => ids?.get(host) ?? host;
+    for (const host of hosts) cached(this.#hosts, idOf(host), () => ({ at: now, jobs: new Map() })).at = now;
     for (const [{ block, upOfJob }, value] of ups)
-      this.#hosts.get(block.host)?.jobs.set(upOfJob ?? '', { at: now, isUp: value !== 0 });
+      this.#hosts.get(idOf(block.host))?.jobs.set(upOfJob ?? '', { at: now, isUp: value !== 0 });
   }
 
   /** Returns the hosts that are alive, and forgets the hosts and jobs that have not been reported for a while. */

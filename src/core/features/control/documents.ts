@@ -6,6 +6,7 @@ import { hostChangeKind } from '../annotations/host-change.ts';
 import { cached } from '../../base/cached.ts';
 import { type ControlResult, doneResult, refusedResult } from './control-sessions.ts';
 import { dashboardKind } from '../saved-dashboards/dashboard.ts';
+import { nameKind } from '../names/host-names.ts';
 import type { Room } from './document-kind.ts';
 import type { LogIndex } from '../../base/ids.ts';
 import { limits } from '../../base/limits.ts';
@@ -39,7 +40,15 @@ export const silenceRoom = {
 } as const;
 
 /** Every replica applies these quotas. A broker does not start if a kind declares a room, and is missing here. */
-const WITH_OWN_ROOM = [dashboardKind, annotationKind, hostChangeKind, announcementKind, loginRoom, silenceRoom];
+const WITH_OWN_ROOM = [
+  dashboardKind,
+  annotationKind,
+  hostChangeKind,
+  announcementKind,
+  loginRoom,
+  silenceRoom,
+  nameKind,
+];
 
 export function roomOf(kind: string): Room | null {
   const quota = WITH_OWN_ROOM.find(({ name }) => name === kind)?.quota;

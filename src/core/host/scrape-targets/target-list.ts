@@ -1,5 +1,7 @@
 // The answer of /prometheus/api/v1/targets. A target that the agents of a group share is listed once, with the state that its owner reports.
 import type { Millis } from '../../base/ids.ts';
+import { instanceName } from '../../base/instances.ts';
+import { isLocalName, isOwnName } from '../../base/net/local-name.ts';
 import { limits } from '../../base/limits.ts';
 import { sortedLabels } from '../../data/model/names.ts';
 import { ageText } from '../../base/text/units.ts';
@@ -14,14 +16,21 @@ type Held = readonly [listed: Listed, scraper: Scraper];
 const NEVER = '0001-01-01T00:00:00Z';
 const AGENTS_NAMED = 5;
 
-function activeTarget([{ target, health }, scraper]: Held, at: Millis) {
+/** Returns the name under which an agent's samples for a local name are stored. */
+export type StoredName = (localName: string, agent: string) => string;
+
+function activeTarget([{ target, health }, scraper]: Held, at: Millis, storedName: StoredName) {
+  const { instance = '' } = target.labels;
+  const isLocal = (target.isLocal || isLocalName(instance)) && !isOwnName(instanceName(scraper.hostId), instance);
   const isKnown = isAlive(scraper, at);
   const scrapedAt = new Date(health?.atMs || Number.NaN);
   const hasScraped = health !== null && !Number.isNaN(scrapedAt.getTime());
   const silence = `the agent ${scraper.hostId} has been silent for ${ageText(at - scraper.heardAt)}`;
   return {
     discoveredLabels: sortedLabels(target.discoveredLabels),
-    labels: sortedLabels(target.labels),
+    labels: sortedLabels(
+      isLocal ? { ...target.labels, instance: storedName(instance, scraper.hostId) } : target.labels,
+    ),
     scrapePool: target.job,
     scrapeUrl: target.url,
     globalUrl: target.url,
@@ -87,7 +96,13 @@ function warningsOf(roster: TargetRoster, alive: readonly Scraper[], at: Millis)
 }
 
 /** As in Prometheus, an unknown `state` selects nothing. @param pool '' for all. */
-export function* listTargets(roster: TargetRoster, state: string, pool: string, at: Millis) {
+export function* listTargets(
+  roster: TargetRoster,
+  state: string,
+  pool: string,
+  at: Millis,
+  storedName: StoredName = (name) => name,
+) {
   const scrapers = roster.scrapers(at);
   const alive = scrapers.filter((scraper) => isAlive(scraper, at));
   const warnings = warningsOf(roster, alive, at);
@@ -99,7 +114,7 @@ export function* listTargets(roster: TargetRoster, state: string, pool: string, 
   const shows = (kind: string) => ['', 'any', kind].includes(state.toLowerCase());
   const cost = ([{ size }]: Held) => size;
   const data = {
-    activeTargets: yield* mapped(shows('active') ? active : [], cost, (held) => activeTarget(held, at)),
+    activeTargets: yield* mapped(shows('active') ? active : [], cost, (held) => activeTarget(held, at, storedName)),
     droppedTargets: yield* mapped(shows('dropped') ? dropped : [], cost, droppedTarget),
     droppedTargetCounts: Object.fromEntries(counts),
     problems: alive.flatMap(({ hostId, problem }) => (problem === '' ? [] : { agent: hostId, text: problem })),

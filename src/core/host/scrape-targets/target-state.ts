@@ -22,6 +22,8 @@ export interface TargetState {
   readonly discoveredLabels: TargetLabels;
   /** Only this agent can scrape it: it is on loopback, or comes from `--scrape` or `--textfile`. */
   readonly isLoopback: boolean;
+  /** True if its `instance` means something else on each machine (base/net/local-name.ts). */
+  readonly isLocal?: boolean;
   readonly intervalMs: Millis;
   readonly timeoutMs: Millis;
   /** The last answer of `Owns`. */

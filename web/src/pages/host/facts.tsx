@@ -1,8 +1,9 @@
 // The facts about a host. Those that it does not report are left out.
-import { Index } from 'solid-js';
+import { For, Index, Show } from 'solid-js';
+import { hostPath, link } from '../../frame/address.ts';
 import { bytes, count, longDuration } from '../../parts/format.ts';
 import type { Table } from '../../store/host-rows.ts';
-import { brokerOf, type Host } from '../../store/host.ts';
+import { brokerOf, type Host, hostName } from '../../store/host.ts';
 import { newest } from '../../store/points.ts';
 
 /** Each network of containers adds one. */
@@ -39,4 +40,47 @@ export const Facts = (props: { host: Host; table: Table }) => (
       )}
     </Index>
   </dl>
+);
+
+const Links = (props: { ids: readonly string[] }) => (
+  <For each={props.ids}>
+    {(id, at) => (
+      <>
+        {at() > 0 && ', '}
+        <a href={link(hostPath(id))}>{hostName(id)}</a>
+      </>
+    )}
+  </For>
+);
+
+/** Leads from a host to its former names and its exporters, and from each of these to the host. */
+export const OtherNames = (props: { host: Host }) => (
+  <>
+    <Show when={props.host.sameAs}>
+      {(id) => (
+        <p class="notice" role="status">
+          {props.host.kind === 'target' ? 'This exporter describes the host ' : 'This host is now called '}
+          <Links ids={[id()]} />. {props.host.kind === 'host' && 'This page has the time before that.'}
+        </p>
+      )}
+    </Show>
+    <Show when={props.host.formerNames ?? props.host.exporters}>
+      <p class="muted">
+        <Show when={props.host.formerNames}>
+          {(ids) => (
+            <>
+              For earlier samples, see what it was called before: <Links ids={ids()} />.{' '}
+            </>
+          )}
+        </Show>
+        <Show when={props.host.exporters}>
+          {(ids) => (
+            <>
+              Its node_exporter is <Links ids={ids()} />.
+            </>
+          )}
+        </Show>
+      </p>
+    </Show>
+  </>
 );

@@ -10,7 +10,7 @@ import { hostName } from '../../store/host.ts';
 import { AlertsHere } from '../alerts/alerts-here.tsx';
 import { HostSilence } from '../alerts/host-silence.tsx';
 import { PlannedChanges } from '../alerts/planned-changes.tsx';
-import { Facts } from './facts.tsx';
+import { Facts, OtherNames } from './facts.tsx';
 import { Presence } from './presence.tsx';
 import type { ShownHost } from './shown-host.ts';
 
@@ -60,7 +60,7 @@ export function HostHead(props: { host: ShownHost }) {
               </Index>
               <div class="controls">
                 <HostSilence hostId={id} labels={labelsOfHost(host())} />
-                <Show when={stateOf(host()) === 'offline'}>
+                <Show when={stateOf(host()) === 'offline' || (stateOf(host()) === 'removed' && host().sameAs)}>
                   <DeleteHost hostId={id} onDeleted={() => go('/hosts')}>
                     Delete
                   </DeleteHost>
@@ -71,6 +71,7 @@ export function HostHead(props: { host: ShownHost }) {
         </Show>
       </div>
       <Show when={source.host()}>{(host) => <Facts host={host()} table={props.host.values()} />}</Show>
+      <Show when={source.host()}>{(host) => <OtherNames host={host()} />}</Show>
       <Show when={broker === '' && source.host()}>{(host) => <Presence host={host()} onChoose={view.zoom} />}</Show>
       <AnswerNote answer={source.answer()} what="this host" />
       <PlannedChanges hostId={id} isHostFresh={source.answer().state === 'fresh'} />

@@ -12,14 +12,25 @@ import type { ScrapeSenderPorts } from './scrape-sender.ts';
 const { requestMs, scrapesInFlight, joint } = limits.scrape;
 
 /** The function resolves to false if the request must be sent by itself. */
-export function createJointWrites({ clock, queue, broker, clients, signal }: ScrapeSenderPorts) {
-  let open: { readonly bodies: Uint8Array[]; readonly isStored: Promise<boolean>; bytes: number } | null = null;
+export function createJointWrites({ hostId, clock, queue, broker, clients, signal }: ScrapeSenderPorts) {
+  let open: {
+    readonly bodies: Uint8Array[];
+    readonly localNames: string[];
+    readonly isStored: Promise<boolean>;
+    bytes: number;
+  } | null = null;
   let restsUntil: Millis = Number.NEGATIVE_INFINITY;
 
-  async function send([body, ...moreBodies]: Uint8Array[]): Promise<boolean> {
+  async function send([body, ...moreBodies]: Uint8Array[], localNames: string[]): Promise<boolean> {
     const address = broker();
     if (address === null || moreBodies.length === 0 || signal.aborted) return false;
-    const request = { format: vedette.v1.WriteFormat.REMOTE_WRITE_2, body: body ?? null, moreBodies };
+    const request = {
+      format: vedette.v1.WriteFormat.REMOTE_WRITE_2,
+      body: body ?? null,
+      moreBodies,
+      hostId,
+      localNames,
+    };
     const answer = await clients(address)
       .write(request, { deadlineMs: requestMs, signal })
       .catch(() => null);
@@ -28,20 +39,22 @@ export function createJointWrites({ clock, queue, broker, clients, signal }: Scr
     return isStored;
   }
 
-  return function writeJointly(body: Uint8Array): Promise<boolean> | false {
+  return function writeJointly(body: Uint8Array, localName: string): Promise<boolean> | false {
     if (body.length > joint.bytesMax || clock.monotonic() < restsUntil) return false;
     if (open === null || open.bytes + body.length > joint.bytesMax) {
       const bodies: Uint8Array[] = [];
+      const localNames: string[] = [];
       const isBehind = queue.nextSequence - queue.firstSequence > scrapesInFlight;
       const isStored = new Promise<boolean>((resolve) =>
         clock.after(isBehind ? 0 : joint.waitMs, () => {
           if (open?.bodies === bodies) open = null;
-          resolve(send(bodies));
+          resolve(send(bodies, localNames));
         }),
       );
-      open = { bodies, isStored, bytes: 0 };
+      open = { bodies, localNames, isStored, bytes: 0 };
     }
     open.bodies.push(body);
+    if (localName !== '') open.localNames.push(localName);
     open.bytes += body.length;
     return open.isStored;
   };

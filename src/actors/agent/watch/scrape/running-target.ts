@@ -42,7 +42,9 @@ export interface RunningTargetPorts {
   readonly recordsFailure?: ((target: Pick<Target, 'key' | 'isLoopback'>, beganAt: Millis) => boolean) | undefined;
   readonly options?: Partial<ScrapeOptions['limits']>;
   /** Takes the compressed requests of a scrape. */
-  readonly record: (target: ScrapedTarget, bodies: Uint8Array[], at: Millis) => void;
+  readonly record: (target: ScrapedTarget, bodies: Uint8Array[], at: Millis, isLocal: boolean) => void;
+  /** Tells whether a URL that is not on loopback leads to this machine, or to one of its containers. It never rejects. */
+  readonly isNear?: ((url: string) => Promise<boolean>) | undefined;
   /** Aborted when the agent stops. */
   readonly signal: AbortSignal;
 }
@@ -72,6 +74,7 @@ export class RunningTarget {
   /** The reason why its last scrape could not be recorded, or ''. */
   #failure = '';
   #isOwned: boolean;
+  #isNear = false;
   #scrapes = 0;
   /** Null during a scrape, and after the end. */
   #timer: Timer | null = null;
@@ -103,11 +106,18 @@ export class RunningTarget {
     return this.#refusal && `its samples were sent, but ${this.#refusal}`;
   }
 
+  /** The `instance` of a probe, such as one by the blackbox exporter, names what is probed. That is the same for all machines. */
+  get #isLocal(): boolean {
+    const { rules, isLoopback, url, labels } = this.#target;
+    if (rules === undefined || !(isLoopback || this.#isNear)) return false;
+    return ![...new URLSearchParams(url.split('?')[1]).values()].includes(labels['instance'] ?? '');
+  }
+
   get state(): TargetState {
     const { key, job, url, labels, discoveredLabels, isLoopback, intervalMs, timeoutMs } = this.#target;
     const lastError = this.#outcome.lastError || this.#refusalText;
     const target = { key, job, url, labels, discoveredLabels, isLoopback, intervalMs, timeoutMs };
-    return { ...target, isOwned: this.#isOwned, ...this.#outcome, lastError };
+    return { ...target, isLocal: this.#isLocal, isOwned: this.#isOwned, ...this.#outcome, lastError };
   }
 
   answered(refusal: string): void {
@@ -190,6 +200,7 @@ export class RunningTarget {
     });
     const pace = createPace(clock, signal);
     const began = clock.monotonic();
+    const near = target.isLoopback ? undefined : this.#ports.isNear?.(target.url);
     let isRecorded = true;
     try {
       for await (const piece of target.read(pace, signal, decoderOf(target, scrape, pace, false))) {
@@ -202,6 +213,7 @@ export class RunningTarget {
     }
     const durationMs = clock.monotonic() - began;
     await this.#second.follow(target, scrape, at, durationMs, pace, signal);
+    if (near !== undefined) this.#isNear = await near;
     if (isRecorded) await this.#record(target, at, (send) => scrape.finish(durationMs, send));
     const problems = scrape.problems.join('; ');
     const outage = scrape.isUp ? (target.outage?.() ?? '') : '';
@@ -220,7 +232,7 @@ export class RunningTarget {
       createPace(clock, signal),
     );
     signal.throwIfAborted();
-    record(target, bodies, at);
+    record(target, bodies, at, this.#isLocal);
   }
 
   #failed(error: unknown): void {

@@ -56,7 +56,9 @@ export function startScrapeSender(ports: ScrapeSenderPorts): ScrapeSender {
   const counts = { ackedRows: 0, rejectedFrames: 0 };
   const reportFailure = createProblemLog('sending scraped samples', ports);
   const sendUntilAnswered = createRequestSender(ports, reportFailure);
-  const writeJointly = createJointWrites(ports);
+  // A local name holds for a whole request, and a shared target may have the same `instance`.
+  const writeShared = createJointWrites(ports);
+  const writeLocal = createJointWrites(ports);
   const refusalLogs = new Map<string, (problem: string) => void>();
   /** The oldest scrapes of the queue, in its order. */
   const sending: Sending[] = [];
@@ -103,13 +105,14 @@ export function startScrapeSender(ports: ScrapeSenderPorts): ScrapeSender {
   }
 
   async function sendScrape(sequence: number, scrape: vedette.v1.QueuedScrape, mayJoin: boolean): Promise<void> {
-    const { job, target } = scrape;
+    const { job, target, localName } = scrape;
     const refusals: Refusal[] = [];
     const waiting = [...scrape.bodies];
     const sendNext = async (count: number) => {
       for (const body of take(waiting, count)) refusals.push(await sendUntilAnswered(sequence, scrape, body));
     };
-    if (mayJoin && waiting[0] !== undefined && (await writeJointly(waiting[0]))) waiting.shift();
+    const writeJointly = localName === '' ? writeShared : writeLocal;
+    if (mayJoin && waiting[0] !== undefined && (await writeJointly(waiting[0], localName))) waiting.shift();
     else await sendNext(1);
     await Promise.all(Array.from({ length: Math.min(requestsInFlight, waiting.length) }, () => sendNext(Infinity)));
     if (signal.aborted || sequence < queue.firstSequence) return;
@@ -155,7 +158,13 @@ function createRequestSender(ports: ScrapeSenderPorts, reportFailure: (problem: 
     scrape: vedette.v1.QueuedScrape,
     body: Uint8Array,
   ): Promise<Refusal> {
-    const request = { format: vedette.v1.WriteFormat.REMOTE_WRITE_2, body, noHeartbeats: !scrape.showsLife };
+    const request = {
+      format: vedette.v1.WriteFormat.REMOTE_WRITE_2,
+      body,
+      noHeartbeats: !scrape.showsLife,
+      hostId: ports.hostId,
+      localNames: scrape.localName === '' ? [] : [scrape.localName],
+    };
     for (let failures = 0; !signal.aborted && sequence >= queue.firstSequence; ) {
       const address = ports.broker();
       if (address === null) {

@@ -57,7 +57,7 @@ export interface NodeMetrics {
 
 export interface ScraperPorts
   extends Omit<ScrapeSenderPorts, 'signal' | 'answered'>,
-    Pick<RunningTargetPorts, 'owns' | 'recordsFailure' | 'options'> {
+    Pick<RunningTargetPorts, 'owns' | 'recordsFailure' | 'options' | 'isNear'> {
   /** Services of this host. Their series belong to it. */
   readonly targets: readonly ScrapeTarget[];
   /** A directory with *.prom files, and the label `job` of their series. */
@@ -188,6 +188,14 @@ function reportConfig(
   return new RunningTarget(target, { ...ports, owns: undefined });
 }
 
+function queuedScrape(hostId: ScraperPorts['hostId'], target: ScrapedTarget, bodies: Uint8Array[], isLocal: boolean) {
+  const { key, job, labels, rules } = target;
+  // The session shows that the agent's own host is alive. With `honor_labels`, a page may be about any host.
+  const showsLife = rules !== undefined && (rules.honorsLabels || labels['instance'] !== instanceName(hostId));
+  const localName = (isLocal && labels['instance']) || null;
+  return vedette.v1.QueuedScrape.encode({ hostId, job, target: key, showsLife, localName, bodies }).finish();
+}
+
 export function startScraper(ports: ScraperPorts): Scraper {
   const { queue, hostId } = ports;
   const stopping = new AbortController();
@@ -202,10 +210,8 @@ export function startScraper(ports: ScraperPorts): Scraper {
     return running.has(key);
   }
 
-  function record({ key, job, labels, rules }: ScrapedTarget, bodies: Uint8Array[], at: Millis): void {
-    // The session shows that the agent's own host is alive. With `honor_labels`, a page may be about any host.
-    const showsLife = rules !== undefined && (rules.honorsLabels || labels['instance'] !== instanceName(hostId));
-    queue.append(vedette.v1.QueuedScrape.encode({ hostId, job, target: key, showsLife, bodies }).finish(), 1, at);
+  function record(target: ScrapedTarget, bodies: Uint8Array[], at: Millis, isLocal: boolean): void {
+    queue.append(queuedScrape(hostId, target, bodies, isLocal), 1, at);
     sampledRows++;
     sender.recorded();
   }

@@ -49,8 +49,8 @@ function describe({ id, key }: Entry, target: TargetState | DroppedTarget): vede
   const hide = secretsHider('url' in target ? target.url : '');
   const common = { id, key, job: target.job, discoveredLabels: shownLabels(target.discoveredLabels, hide) };
   if (!('url' in target)) return { ...common, isDropped: true };
-  const { url, labels, intervalMs, timeoutMs, isLoopback } = target;
-  return { ...common, url: hide(url), labels, intervalMs, timeoutMs, isLoopback };
+  const { url, labels, intervalMs, timeoutMs, isLoopback, isLocal = false } = target;
+  return { ...common, url: hide(url), labels, intervalMs, timeoutMs, isLoopback, isLocal };
 }
 
 function healthOf(id: number, target: TargetState) {
@@ -135,8 +135,8 @@ export class TargetChanges {
       current.push([entry, target]);
     };
     for (const target of active) {
-      const { key, labels, discoveredLabels, intervalMs, timeoutMs } = target;
-      keep(key, `${digestOf(labels)} ${digestOf(discoveredLabels)} ${intervalMs} ${timeoutMs}`, target);
+      const { key, labels, discoveredLabels, intervalMs, timeoutMs, isLocal } = target;
+      keep(key, `${digestOf(labels)} ${digestOf(discoveredLabels)} ${intervalMs} ${timeoutMs} ${isLocal}`, target);
     }
     // A discovery may give the same labels twice.
     const repeats = new Map<string, number>();

@@ -33,9 +33,10 @@ const { staleAfterMs, staleAfterRows } = limits.shard;
 
 /** What an agent says about itself and its host, as far as the record lacks it. */
 function* newsIn(beat: HostHeartbeat, record: HostRecord | undefined): Iterable<HostUpdate> {
-  const { host, services, portUnits = {}, addresses = [], distribution = '', kernel = '', agentVersion } = beat;
+  const { host, services, portUnits = {}, addresses = [], distribution = '', kernel = '', directoryId = '' } = beat;
+  const { agentVersion } = beat;
   if (services !== undefined && !sameLists(beat, record))
-    yield { host, services, portUnits, addresses, distribution, kernel };
+    yield { host, services, portUnits, addresses, distribution, kernel, directoryId };
   if (agentVersion !== undefined && agentVersion !== record?.agentVersion) yield { host, agentVersion };
 }
 

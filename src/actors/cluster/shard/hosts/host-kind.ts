@@ -6,6 +6,7 @@ import { sourceOf } from '../../../../core/data/host-figures/sources.ts';
 import { NO_HOST, UNNAMED_RESOURCE } from '../../../../core/base/instances.ts';
 import { VERBATIM } from '../../../../core/data/model/names.ts';
 import { promqlName } from '../../../../core/data/prometheus/names.ts';
+import type { HostNames } from '../../../../core/features/names/host-names.ts';
 import type { SeriesHost } from '../series/series-store.ts';
 
 const isOfMachine = (series: SeriesDefinition): boolean => !isDerived(series) && sourceOf(promqlName(series)) !== null;
@@ -37,16 +38,19 @@ const namesAgent = (schema: Schema): boolean =>
   cached(withAgentInfo, schema, () => schema.series.some(({ metric }) => metric === AGENT_INFO));
 
 /**
- * The change that samples with this schema make to the kind of their source. A host becomes a target again only if its page says that an
- * agent reports the same machine.
+ * The change that samples with this schema make to the kind of their source. A host becomes a target again only if an agent reports the
+ * same machine. The brokers find that out (features/names/join-twins.ts), or its page says it.
  */
 export function kindAfter(
   record: HostRecord | undefined,
   schema: Schema,
   host: SeriesHost,
+  names: Pick<HostNames, 'of'> | undefined,
 ): { kind?: HostKind; isTwin?: boolean } {
   if (hasAgentLabels(record)) return {};
   if (namesAgent(schema)) return { kind: 'target', isTwin: true };
-  if (record?.kind === 'host' || (record?.kind === 'target' && !hasMachineSeries(schema))) return {};
+  if (record?.kind === 'target' && !hasMachineSeries(schema)) return {};
+  if (names?.of(host.id).machine !== undefined) return { kind: 'target', isTwin: true };
+  if (record?.kind === 'host') return {};
   return { kind: isMachine(host) ? 'host' : 'target' };
 }

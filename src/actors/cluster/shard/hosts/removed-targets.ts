@@ -1,7 +1,7 @@
 // Tells whether Prometheus has removed a target, such as a pod that has ended. It then ends `up` with a stale marker. If it cannot reach a
 // target, `up` is 0; if it stops itself, it sends nothing.
 import type { SampleRecord } from '../../../../core/data/model/frame.ts';
-import { AGENT_INFO, isDerived } from '../../../../core/data/host-figures/derived.ts';
+import { isDerived } from '../../../../core/data/host-figures/derived.ts';
 import type { HostId, Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
 import { STALE } from '../../../../core/data/series/sample-record.ts';
@@ -9,9 +9,9 @@ import type { SeriesStore, StoredSeries } from '../series/series-store.ts';
 
 const isUp = ({ indexed }: StoredSeries): boolean => indexed.definition.metric === 'up';
 
-/** Rules go on for as long as their ranges reach back to the target. Brokers also write `AGENT_INFO` (targets/join-twins.ts). */
+/** Rules go on for as long as their ranges reach back to the target. */
 export const isComputed = ({ indexed: { definition } }: StoredSeries): boolean =>
-  /:|^ALERTS/.test(definition.metric) || isDerived(definition) || definition.metric === AGENT_INFO;
+  /:|^ALERTS/.test(definition.metric) || isDerived(definition);
 
 export const endsUp = ({ schema, columns, values }: Pick<SampleRecord, 'schema' | 'columns' | 'values'>): boolean =>
   values.includes(STALE) &&

@@ -21,6 +21,7 @@ import { SampleFilter, type SampleFilterPorts } from '../series/sample-filter.ts
 import { EntryDraft } from '../shard-entry.ts';
 import type { WritableWindow } from '../window/hot-window.ts';
 import type { PendingEntry } from './pending-entries.ts';
+import type { HostNames } from '../../../../core/features/names/host-names.ts';
 import type { LeaderProposal, QueuedProposal } from './proposal-queue.ts';
 
 export interface EntryFillerPorts extends Omit<SampleFilterPorts, 'isLogged'> {
@@ -31,6 +32,7 @@ export interface EntryFillerPorts extends Omit<SampleFilterPorts, 'isLogged'> {
   readonly appliedIndex: () => LogIndex;
   /** True if the next entry must have `deletesByIndex`. */
   readonly beginsToDeleteByIndex: () => boolean;
+  readonly names?: HostNames | undefined;
 }
 
 /** What has become of one proposal. */
@@ -193,7 +195,7 @@ export class EntryFiller {
 
   #addRecord(record: SampleRecord, entry: PendingEntry, draft: EntryDraft, added: Added): void {
     const { host, schema } = record;
-    const kind = kindAfter(this.#ports.hosts.get(host), schema, this.#ports.series().hostOf(host));
+    const kind = kindAfter(this.#ports.hosts.get(host), schema, this.#ports.series().hostOf(host), this.#ports.names);
     this.#dependOnHost({ host, ...kind }, entry, draft, added);
     draft.addSamples(record, this.#isLogged(schema));
     added.waitsFor.add(entry);

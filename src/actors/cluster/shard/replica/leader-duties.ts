@@ -25,6 +25,7 @@ import type { Shard, ShardCounters } from '../shard.ts';
 import type { Tick } from '../tick.ts';
 import type { Filing } from './filing.ts';
 import type { ShardState } from './shard-state.ts';
+import type { HostNames } from '../../../../core/features/names/host-names.ts';
 
 interface LeaderDuties extends Pick<Shard, 'propose' | 'markTime' | 'forget'> {
   /** Follows the status of the Raft member from now on. */
@@ -44,6 +45,7 @@ export interface LeaderPorts extends Pick<RecordDropperPorts, 'filedHosts'>, Pic
   readonly clock: Clock;
   readonly inspector: Inspector;
   readonly seriesLimits: () => SeriesLimits;
+  readonly names?: HostNames;
   readonly schemas: SchemaCache;
   readonly tick: Tick;
   readonly heartbeats: Observable<ShardHeartbeats>;

@@ -5,7 +5,7 @@ import { Change, completeness, count, error, labels, listChanges, text, texts, t
 const Host = z.object({
   hostId: text,
   kind: z.enum(['host', 'target']).describe('A host is a machine. A target is any other source of samples.'),
-  state: text.describe('unseen, online, stale, suspect, offline or retired.'),
+  state: text.describe('unseen, online, stale, suspect, offline, removed or retired. A former name is removed.'),
   stateSince: time.nullable(),
   current: z.boolean().describe('False if this is the last known state.'),
   labels,
@@ -49,6 +49,12 @@ const Host = z.object({
   distribution: text.exactOptional().describe('The name of its Linux distribution, if its agent tells it.'),
   kernel: text.exactOptional().describe('The release of its kernel, if its agent tells it.'),
   agentVersion: text.exactOptional().describe('The version of its agent, if it has one.'),
+  sameAs: text.exactOptional().describe('Of an exporter or a former name: the host under which its machine is listed.'),
+  formerNames: texts
+    .exactOptional()
+    .describe('The ids that it had before, the latest first. Earlier samples stay there.'),
+  exporters: texts.exactOptional().describe('The targets that describe this machine.'),
+  writer: text.exactOptional().describe('Of a local name such as `localhost:9100`: the host that it belongs to.'),
   duplicates: z
     .array(z.object({ agentId: text, address: text }))
     .describe('The agents that report under this name, if there are several.'),
