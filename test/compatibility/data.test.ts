@@ -78,10 +78,7 @@ for (const [index, release] of RELEASES.entries()) {
       assertHas(await teamDocumentsOf(broker), contents.team);
       await stage.awaitImport(broker);
     }
-    if (contents.onCall !== undefined) {
-      assertHas(await onCallDocumentsOf(broker), contents.onCall);
-      await assertSamples(broker);
-    }
+    if (contents.onCall !== undefined) assertHas(await onCallDocumentsOf(broker), contents.onCall);
     if (contents.causes !== undefined) assertHas(await causeDocumentsOf(broker), contents.causes);
     if (contents.accepted !== undefined) assertHas(await acceptedDocumentsOf(broker), contents.accepted);
     if (contents.senders !== undefined) {
@@ -98,6 +95,12 @@ for (const [index, release] of RELEASES.entries()) {
       assert.deepEqual({ query, ...(await pointsOf(broker.origin, query, NOW)) }, { query, ...points });
   }
 
+  /** Reading the dense hosts is slow, so each set of blocks is read once. The backups have the same blocks, and a restore checks their checksums. */
+  async function assertWholeWithDense(broker: stage.Broker): Promise<void> {
+    await assertWhole(broker);
+    if (contents.onCall !== undefined) await assertSamples(broker);
+  }
+
   test(`a broker opens the directory of ${release}, and continues its series`, async () => {
     const program = stage.at(THIS_CHECKOUT, NOW);
     const data = stage.unpack(file('broker.tar.gz'));
@@ -109,7 +112,7 @@ for (const [index, release] of RELEASES.entries()) {
     // The second start finds what the first one has migrated.
     const second = await stage.startBroker(program, data);
     try {
-      await assertWhole(second);
+      await assertWholeWithDense(second);
       if (contents.senders !== undefined) await assertTotalsGoOn(second);
       const counts = () => stage.samplesOf(second, 'db-1', `start=${NOW - stage.DAY}&end=${NOW + MINUTE}&fn=count`);
       const before = await counts();
@@ -138,7 +141,7 @@ for (const [index, release] of RELEASES.entries()) {
     test(`a broker opens the directory of ${release} that ${next} has converted`, async () => {
       const program = stage.at(THIS_CHECKOUT, NOW);
       const broker = await stage.startBroker(program, stage.unpack(upgraded));
-      await assertWhole(broker).finally(() => broker.stop());
+      await assertWholeWithDense(broker).finally(() => broker.stop());
     });
 
   async function assertAgentGoesOn(program: Program, broker: stage.Broker): Promise<void> {
