@@ -21,7 +21,7 @@ import { assertRollups, assertSamples } from './stored/blocks.ts';
 import { BUCKET, serveBucket } from './stored/bucket.ts';
 import { causeDocumentsOf } from './stored/causes.ts';
 import { containerProblems, startEngine } from './stored/containers.ts';
-import { assertDeleted } from './stored/deleted.ts';
+import { assertDeleted, assertDeletedInSql } from './stored/deleted.ts';
 import { onCallDocumentsOf } from './stored/on-call.ts';
 import { framesFrom } from './stored/rows.ts';
 import { assertTotalsGoOn, sendersOf } from './stored/senders.ts';
@@ -113,7 +113,10 @@ for (const [index, release] of RELEASES.entries()) {
     const second = await stage.startBroker(program, data);
     try {
       await assertWholeWithDense(second);
-      if (contents.senders !== undefined) await assertTotalsGoOn(second);
+      if (contents.senders !== undefined) {
+        await assertTotalsGoOn(second);
+        await assertDeletedInSql(program, data);
+      }
       const counts = () => stage.samplesOf(second, 'db-1', `start=${NOW - stage.DAY}&end=${NOW + MINUTE}&fn=count`);
       const before = await counts();
       await report(second.grpc, framesFrom(NOW + 20_000, 1));

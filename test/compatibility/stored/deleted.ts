@@ -1,6 +1,6 @@
 // The deleted hosts in the fixtures since release 0.7.0. The tests compare what they read with this table, so never change it.
 import { strict as assert } from 'node:assert';
-import { json } from '../program.ts';
+import { json, type Program, run } from '../program.ts';
 import { report } from '../report.ts';
 import { EXPIRED, MERGED, SINGLE } from './blocks.ts';
 import { expectedPoints, pointsOf, remoteWrite, type Sent, STEP_MS } from './series.ts';
@@ -69,4 +69,21 @@ export async function assertDeleted(broker: Broker): Promise<void> {
     const counts = Object.values(await samplesOf(broker, host, range)).map((text) => Number(text.split(' ')[1]));
     assert.deepEqual({ host, counts }, { host, counts: [SAMPLES * reports.length] });
   }
+}
+
+/** Both tables of SQL have nothing from before a deletion. Call it after a broker of this version has run on the directory. */
+export async function assertDeletedInSql(program: Program, data: string): Promise<void> {
+  const filed = `host like 'deleted-%' and epoch_ms(time) < ${IN_SNAPSHOT - MINUTE}`;
+  const query = `select host, min(value) as first from samples where ${filed} group by all
+    union select host, min(min) from minutes where ${filed} group by all order by all`;
+  const lines = (await run(program, 'sql', query, '--data', data, '--json')).trim().split('\n');
+  // In files, release 0.7.0 hid the first report after the deletion also for rows. Queries still find these in memory.
+  const expected = HOSTS.flatMap(({ host, afterMs, returns }) => {
+    const startMs = REPORTS.filter((timeMs) => timeMs > afterMs)[1] ?? NOW;
+    return returns && startMs < IN_SNAPSHOT ? { host, first: sentAt(host, startMs).samples[0]?.value } : [];
+  });
+  assert.deepEqual(
+    lines.map((line) => JSON.parse(line) as unknown),
+    expected.sort((a, b) => a.host.localeCompare(b.host)),
+  );
 }
