@@ -250,8 +250,18 @@ export const diskParsers: readonly Parser[] = [
     ],
     parsePage,
   ),
-  ofValues('lists of history files', [{ through: 5, isCopying: false, raw: ['1-5.parquet'], minute: [] }], (found) =>
-    parseFileList(JSON.stringify(found) ?? ''),
+  ofValues(
+    'lists of history files',
+    [
+      {
+        through: 5,
+        isCopying: false,
+        raw: ['1-5.parquet'],
+        minute: [],
+        deleted: { through: 9, deletions: [['a', [{ index: 7, beforeMs: 5 }]]] },
+      },
+    ],
+    (found) => parseFileList(JSON.stringify(found) ?? ''),
   ),
   ofBytes('recordings as files', [recording], (bytes) => decodeRecording(bytes, 'file')),
   ofValues('recordings', [JSON.parse(gunzipSync(recording).toString())], (stored) =>

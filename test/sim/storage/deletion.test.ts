@@ -12,7 +12,8 @@ import { vedette } from '../../../src/core/data/proto/proto.ts';
 import { CALL } from '../../support/calls.ts';
 import { door, get, promql, write, writeBody } from '../../support/exporters.ts';
 import { switchOffRulesWithoutData } from '../../support/rules-off.ts';
-import { allReady, answerOf } from '../../support/scenes.ts';
+import { hostRows } from '../../support/rows.ts';
+import { allReady, answerOf, commit } from '../../support/scenes.ts';
 import { storedParts } from '../../support/stored-parts.ts';
 
 const START = Date.UTC(2026, 11, 17, 12);
@@ -126,6 +127,33 @@ test('a backlog counts in memory and in files, also in the part that has the del
   await file(world, 'other', OLD, 1);
   await restart(world);
   await assertCount(world, 'back', 30);
+});
+
+test('the queue of an agent counts after a deletion, also when it has left memory', async () => {
+  const world = await started({ memoryBytes: 4_000 });
+  const rows = (fromMs: number, length: number) => {
+    const times = Array.from({ length }, (_, at) => fromMs + 1_000 * at);
+    return hostRows(
+      'back',
+      [{ metric: 'load', labels: {}, unit: '', kind: 'gauge' }],
+      times,
+      times.map(() => 1),
+    );
+  };
+  await commit(world, rows(OLD, 300));
+  await file(world, 'other', OLD, 1);
+  await remove(world, 'back');
+  await commit(world, rows(OLD - 500_000, 600));
+  await assertCount(world, 'back', 600);
+  await file(world, 'other', OLD + 1_000, 1);
+  await restart(world);
+  assert.ok(
+    world
+      .broker(door(world, 0))
+      .shards.get(0)
+      ?.window.floorOf('back' as HostId),
+  );
+  await assertCount(world, 'back', 600);
 });
 
 test('a merge leaves deleted samples out, and a replica that was away writes the same blocks', async () => {
