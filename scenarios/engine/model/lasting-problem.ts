@@ -15,7 +15,7 @@ import { sleep } from '../../../src/streams/time/sleep.ts';
 import { pick } from '../draw.ts';
 import type { Scenario } from '../format/scenario.ts';
 import { lookAtAlerts } from '../run/alerts.ts';
-import { encodeWrite } from '../run/encode-write.ts';
+import { encodeWrite } from './encode-write.ts';
 import { type Finding, inWords, met, missed } from '../run/facts.ts';
 import type { Stage } from '../run/stage.ts';
 import { eventually } from '../run/waiting.ts';

@@ -5,7 +5,7 @@ import { createClockView } from '../../../src/streams/time/clock-view.ts';
 import { repeat } from '../../../src/streams/time/repeat.ts';
 import { type StepOf, valueAfter } from '../format/steps.ts';
 import type { SentSample } from '../model/model.ts';
-import { encodeWrite } from './encode-write.ts';
+import { encodeWrite } from '../model/encode-write.ts';
 import type { Effect, Stage } from './stage.ts';
 
 function sampleOf(step: StepOf<'series'>, began: Millis, time: Millis): SentSample {

@@ -2,7 +2,7 @@
 import protobuf from 'protobufjs/minimal.js';
 import { compressSnappy } from '../../../src/actors/base/stores/snappy.ts';
 import { cached } from '../../../src/core/base/cached.ts';
-import type { SentSample, SeriesName } from '../model/model.ts';
+import type { SentSample, SeriesName } from './model.ts';
 
 /** A WriteRequest of remote write 1.0. It is written by hand, because JavaScript cannot keep the bits of a stale marker in a number. */
 export function encodeWrite(request: readonly SentSample[]): Uint8Array {

@@ -5,10 +5,10 @@ import type { Random } from '../../../src/streams/random.ts';
 import { createClockView } from '../../../src/streams/time/clock-view.ts';
 import { sleep } from '../../../src/streams/time/sleep.ts';
 import { pick } from '../draw.ts';
-import type { Model, SentSample, SeriesName } from '../model/model.ts';
+import type { Model, SentSample, SeriesName } from './model.ts';
 import { encodeWrite } from './encode-write.ts';
-import type { Exporter } from './exporters.ts';
-import type { Stage } from './stage.ts';
+import type { Exporter } from '../run/exporters.ts';
+import type { Stage } from '../run/stage.ts';
 
 const HOST = 'deleted-1';
 const RETRY_MS = 300;
