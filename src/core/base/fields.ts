@@ -42,11 +42,17 @@ export function switchOf(json: Fields, field: string): boolean {
   throw wrongValue(field, value, 'true or false, without quotes');
 }
 
+/** A template often puts a number in quotes. Returns that number, and any other value as it is. */
+export const unquoted = (value: unknown): unknown =>
+  typeof value === 'string' && /^[-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[-+]?\d+)?$/i.test(value.trim())
+    ? Number(value)
+    : value;
+
 export function spanOf(json: Fields, field: string, preset: Millis): Millis {
   const value = json[field];
   if (value === undefined || value === null) return preset;
   // A plain number has no unit, so only 0 is accepted.
-  const ms = typeof value === 'string' ? durationOf(value) : value === 0 ? 0 : null;
+  const ms = unquoted(value) === 0 ? 0 : typeof value === 'string' ? durationOf(value) : null;
   if (ms !== null) return ms;
   throw wrongValue(field, value, 'a duration such as 30s, 2m or 6h');
 }

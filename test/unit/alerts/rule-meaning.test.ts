@@ -179,4 +179,19 @@ test('a server that is listed by the port of its metrics is tied to its port for
   assert.match(thingsWith({ 5673: 'mq.service' }), /port 15692,port 5673$/);
 });
 
+test('a number in quotes counts as that number, as a template writes it', () => {
+  const rule = (write: (number: number) => unknown) =>
+    writtenRule('own', {
+      promql: 'load',
+      threshold: write(0.65),
+      recover: write(-1e-7),
+      usedUpAt: write(1),
+      for: write(0),
+      prometheus: { name: 'Load', place: write(2), limit: write(10) },
+    });
+  assert.equal(rule(String), rule(Number));
+  for (const threshold of ['', ' ', '0x10', 'Infinity', '1e999', '1,5'])
+    assert.throws(() => writtenRule('own', { metric: 'load', threshold }), /a number, a share/);
+});
+
 test.run();

@@ -2,7 +2,7 @@
 import { invalidArgument } from '../../base/errors.ts';
 import type { Millis } from '../../base/ids.ts';
 import { durationText } from '../../base/text/units.ts';
-import { checkFields, labelsOf, spanOf, textOf, wrongValue } from '../../base/fields.ts';
+import { checkFields, labelsOf, spanOf, textOf, unquoted, wrongValue } from '../../base/fields.ts';
 
 type Texts = Readonly<Record<string, string>>;
 
@@ -33,7 +33,7 @@ export function parsePrometheusFields(written: unknown, kind: keyof typeof FIELD
   const name = textOf(json, 'name');
   if (name === '') throw invalidArgument('name', `prometheus.name is missing: the value of "${kind}" in the rule file`);
   function countOf(field: string): number {
-    const value = json[field] ?? 0;
+    const value = unquoted(json[field] ?? 0);
     if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value;
     throw wrongValue(field, value, 'a whole number, 0 or more');
   }

@@ -15,7 +15,7 @@ import { matchSeries } from '../../data/model/names.ts';
 import { typeOf } from '../../data/promql/check.ts';
 import { parsePromql } from '../../data/promql/parse.ts';
 import { durationText, sizeOf } from '../../base/text/units.ts';
-import { checkFields, labelsOf, listOf, spanOf, switchOf, textOf, wrongValue } from '../../base/fields.ts';
+import { checkFields, labelsOf, listOf, spanOf, switchOf, textOf, unquoted, wrongValue } from '../../base/fields.ts';
 import { type Declared, MEANS, type Meaning, NO_MEANING } from './meaning.ts';
 import { type PrometheusFields, parsePrometheusFields, prometheusJson } from './prometheus-fields.ts';
 import { checkTemplate } from './placeholders.ts';
@@ -291,7 +291,7 @@ export function numberOf(json: RuleJson, field: string): number {
   const value = json[field];
   const share = typeof value === 'string' ? /^(-?\d+(?:\.\d+)?)\s*%$/.exec(value.trim()) : null;
   if (share !== null) return Number(share[1]) / 100;
-  const number = typeof value === 'string' && value.endsWith('iB') ? sizeOf(value) : value;
+  const number = typeof value === 'string' && value.endsWith('iB') ? sizeOf(value) : unquoted(value);
   if (typeof number === 'number' && Number.isFinite(number)) return number;
   throw wrongValue(field, value, 'a number, a share such as "90 %", or a size such as "4 GiB"');
 }
