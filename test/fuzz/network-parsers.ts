@@ -65,6 +65,7 @@ import { type Selection, selectSteps } from '../../src/core/data/promql/select.t
 import { KnownSeries } from '../../src/core/data/protocols/scrape/known-series.ts';
 import { Scrape } from '../../src/core/data/protocols/scrape/scrape.ts';
 import { reportFromOtlp } from '../support/otlp.ts';
+import { Refusals } from '../../src/core/data/protocols/refusals.ts';
 import { decodeOtlp, measureOtlp } from '../../src/core/data/protocols/otlp-request.ts';
 import { reportFromRemoteWrite } from '../support/remote-write.ts';
 import { visitSamples } from '../../src/core/data/protocols/float-chunks.ts';
@@ -96,8 +97,12 @@ const text = (value: string): Uint8Array => new TextEncoder().encode(value);
 
 function readOtlp(body: Uint8Array, isJson: boolean): void {
   finish(measureOtlp(body, isJson));
-  finish(decodeOtlp(body, isJson));
+  reportFromOtlp({ resourceMetrics: finish(decodeOtlp(body, isJson, { refusals: new Refusals(), warning: '' })) });
 }
+
+const otlpJson = (): string => JSON.stringify(ExportMetricsServiceRequest.decode(otlpRequest));
+const inSnakeCase = (json: string): string =>
+  json.replaceAll(/"\w+":/g, (name) => name.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`));
 
 /** The requests that a query sends to the brokers of its shards. */
 function selectionsOf(text: string): Selection[] {
@@ -455,8 +460,10 @@ export const networkParsers: readonly Parser[] = [
     reportFromOtlp(request),
   ),
   ofBytes('bodies of OTLP', [otlpRequest], (bytes) => readOtlp(bytes, false)),
-  ofText('bodies of OTLP in JSON', [JSON.stringify(ExportMetricsServiceRequest.decode(otlpRequest))], (json) =>
-    readOtlp(text(json), true),
+  ofText(
+    'bodies of OTLP in JSON',
+    [otlpJson(), inSnakeCase(otlpJson()), otlpJson().replaceAll('attributes', 'tags')],
+    (json) => readOtlp(text(json), true),
   ),
   ofBytes('remote write', variantsOf(prometheus.WriteRequest, [remoteWriteRequest]), (bytes) => readWrite(bytes, 1)),
   ofBytes('remote write 2.0', variantsOf(prometheus.v2.Request, [remoteWrite2Request]), (bytes) => readWrite(bytes, 2)),

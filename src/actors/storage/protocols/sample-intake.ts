@@ -341,6 +341,6 @@ function* readCompressed(body: Uint8Array, version: 1 | 2, batch: SampleBatch): 
 }
 
 function* readOtlp(body: Uint8Array, isJson: boolean, batch: SampleBatch): Work<void> {
-  const resourceMetrics = yield* decodeOtlp(body, isJson);
+  const resourceMetrics = yield* decodeOtlp(body, isJson, batch);
   yield* readOtlpMetrics({ resourceMetrics }, batch);
 }

@@ -7,6 +7,8 @@ import { opentelemetry } from '../proto/proto.ts';
 import { decodeInParts } from '../proto/proto-parts.ts';
 import { protoSize } from '../proto/proto-size.ts';
 import type { Work } from '../../base/work.ts';
+import { normalizeOtlpJson } from './otlp-json.ts';
+import type { SampleBatch } from './sample-batch.ts';
 
 const { ExportMetricsServiceRequest } = opentelemetry.proto.collector.metrics.v1;
 type ResourceMetrics = opentelemetry.proto.collector.metrics.v1.IResourceMetrics;
@@ -38,16 +40,24 @@ export function* measureOtlp(body: Uint8Array, isJson: boolean): Work<number> {
   return size;
 }
 
-/** Call `measureOtlp` first. @throws VedetteError like it. */
-export function* decodeOtlp(body: Uint8Array, isJson: boolean): Work<ResourceMetrics[]> {
+/** Call `measureOtlp` first. @param batch learns what of the JSON is not understood. @throws VedetteError like `measureOtlp`. */
+export function* decodeOtlp(
+  body: Uint8Array,
+  isJson: boolean,
+  batch: Pick<SampleBatch, 'refusals' | 'warning'>,
+): Work<ResourceMetrics[]> {
   const resources: ResourceMetrics[] = [];
   const keep = (part: InstanceType<typeof ExportMetricsServiceRequest>): void => {
     checkCount(resources.length + part.resourceMetrics.length, resourcesMax, 'resources');
     for (const resource of part.resourceMetrics) resources.push(resource);
   };
   yield* orInvalid(function* () {
-    if (isJson) keep(ExportMetricsServiceRequest.fromObject(JSON.parse(textOf(body)) as object));
-    else yield* decodeInParts(ExportMetricsServiceRequest, body, keep);
+    if (!isJson) return yield* decodeInParts(ExportMetricsServiceRequest, body, keep);
+    const json = JSON.parse(textOf(body)) as object;
+    const { points, reason } = yield* normalizeOtlpJson(json);
+    if (points > 0) batch.refusals.add('value', points, reason);
+    else batch.warning = reason;
+    keep(ExportMetricsServiceRequest.fromObject(json));
   });
   yield body.length;
   checkParts(resources);
