@@ -181,7 +181,7 @@ export function createFakeReplica({ log, clock, members }: FakeReplicaOptions): 
     forget: () => {
       throw new Error('nothing is deleted here');
     },
-    counters: { rowsApplied: 0, samplesApplied: 0, duplicates: 0, conflicts: 0, refusedSamples: 0 },
+    counters: { rowsApplied: 0, samplesApplied: 0, duplicates: 0, conflicts: 0, refusedSamples: 0, repeatedDeltas: 0 },
     stop: () => applied.complete(),
   };
   return replica;

@@ -154,6 +154,12 @@ export function brokerMetrics(broker: Broker, process: BrokerProcessFigures): re
       figures.duplicates,
     ],
     [
+      'vedette_repeated_deltas_total',
+      'counter',
+      'Deltas of OTLP that this broker skipped because it took them for repeats.',
+      figures.repeatedDeltas ?? 0,
+    ],
+    [
       'vedette_conflicting_samples_total',
       'counter',
       'Samples with a different value than the one stored for the same time.',

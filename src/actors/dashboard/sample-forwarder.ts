@@ -8,6 +8,7 @@ import type { vedette } from '../../core/data/proto/proto.ts';
 import { sizeText } from '../../core/base/text/units.ts';
 import type { ReporterPorts } from '../agent/link/broker-link.ts';
 import type { MonitorClient } from '../base/api/monitor-client.ts';
+import { createRequestIds } from '../storage/protocols/request-ids.ts';
 import type { SampleIntake } from '../storage/protocols/sample-intake.ts';
 import { firstAnswer } from './brokers/first-answer.ts';
 
@@ -25,6 +26,7 @@ const WORTH_ANOTHER_BROKER = new Set(['UNAVAILABLE', 'DEADLINE_EXCEEDED', 'INTER
 
 export function createSampleForwarder(ports: SampleForwarderPorts): Pick<SampleIntake, 'write'> {
   const { clock, random } = ports;
+  const withId = createRequestIds(clock, random.fork('requests'));
   let current = '';
   let waitingBytes = 0;
 
@@ -40,7 +42,8 @@ export function createSampleForwarder(ports: SampleForwarderPorts): Pick<SampleI
   ): Promise<vedette.v1.IWriteResponse> {
     const addresses = candidates();
     async function ask(address: string, cancelled: AbortSignal): Promise<vedette.v1.IWriteResponse> {
-      const answer = await ports.clients(address).write(request, { deadlineMs: forwardDeadlineMs, signal: cancelled });
+      const attempt = request.requestId && address !== addresses[0] ? { ...request, isRepeat: true } : request;
+      const answer = await ports.clients(address).write(attempt, { deadlineMs: forwardDeadlineMs, signal: cancelled });
       if (current === addresses[0]) current = address;
       return answer;
     }
@@ -65,9 +68,11 @@ export function createSampleForwarder(ports: SampleForwarderPorts): Pick<SampleI
         throw unavailable(`requests of ${sizeText(waitingBytesMax)} are waiting for the brokers`, 1_000);
       const bytes = request.body?.length ?? 0;
       waitingBytes += bytes;
-      return forward({ ...request, hosts: [...(caller.hosts ?? [])] }, caller.signal).finally(() => {
-        waitingBytes -= bytes;
-      });
+      return withId({ ...request, hosts: [...(caller.hosts ?? [])] }, (whole) => forward(whole, caller.signal)).finally(
+        () => {
+          waitingBytes -= bytes;
+        },
+      );
     },
   };
 }

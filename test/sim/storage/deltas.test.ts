@@ -1,52 +1,25 @@
 // level: slow
+// watchdog: 180s
 // The deltas of OTLP are added up exactly: whole brokers on virtual time.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
 import type { World } from '../../../scenarios/engine/world/world.ts';
 import type { BrokerId } from '../../../src/core/base/ids.ts';
-import type { Buckets, NativeHistogram } from '../../../src/core/data/histograms/native-histogram.ts';
-import { opentelemetry, vedette } from '../../../src/core/data/proto/proto.ts';
+import type { NativeHistogram } from '../../../src/core/data/histograms/native-histogram.ts';
+import { vedette } from '../../../src/core/data/proto/proto.ts';
 import { createRandom } from '../../../src/streams/random.ts';
+import { counter, DELTA, exponential, orders, requestOf, span } from '../../support/deltas.ts';
 import { histogramOf } from '../../support/native-histograms.ts';
 import { switchOff } from '../../support/rules-off.ts';
 import { allReady, answerOf, started } from '../../support/scenes.ts';
 import { storedSamples, write } from '../../support/stored-samples.ts';
 
-const { ExportMetricsServiceRequest } = opentelemetry.proto.collector.metrics.v1;
-const { OTLP_JSON, OTLP_PROTOBUF } = vedette.v1.WriteFormat;
+const { OTLP_JSON } = vedette.v1.WriteFormat;
 const IDS = ['broker-1', 'broker-2', 'broker-3'] as BrokerId[];
 const ONE = 'broker-1' as BrokerId;
-const DELTA = { aggregationTemporality: 1 };
 
 const test = suite('deltas');
-
-const span = (startMs: number, timeMs: number) => ({
-  startTimeUnixNano: `${startMs}000000`,
-  timeUnixNano: `${timeMs}000000`,
-});
-const counter = (...dataPoints: object[]) => ({ name: 'orders', sum: { ...DELTA, isMonotonic: true, dataPoints } });
-const orders = (startMs: number, timeMs: number, asDouble: number) => counter({ ...span(startMs, timeMs), asDouble });
-
-function dense({ indexes, counts }: Buckets) {
-  const first = indexes[0] ?? 0;
-  const bucketCounts = Array.from({ length: (indexes.at(-1) ?? -1) - first + 1 }, () => 0);
-  indexes.forEach((index, at) => (bucketCounts[index - first] = counts[at] ?? 0));
-  return { offset: first - 1, bucketCounts };
-}
-
-function exponential(startMs: number, timeMs: number, observed: readonly number[], scale = 3, name = 'latency') {
-  const { positive, negative, ...rest } = histogramOf(observed, scale);
-  const point = { ...span(startMs, timeMs), ...rest, scale, positive: dense(positive), negative: dense(negative) };
-  return { name, exponentialHistogram: { ...DELTA, dataPoints: [point] } };
-}
-
-function requestOf(metrics: readonly object[], format = OTLP_PROTOBUF): vedette.v1.IWriteRequest {
-  const attributes = [{ key: 'service.name', value: { stringValue: 'shop' } }];
-  const json = { resourceMetrics: [{ resource: { attributes }, scopeMetrics: [{ metrics }] }] };
-  if (format === OTLP_JSON) return { format, body: Buffer.from(JSON.stringify(json)) };
-  return { format, body: ExportMetricsServiceRequest.encode(ExportMetricsServiceRequest.fromObject(json)).finish() };
-}
 
 async function send(cluster: World, id: BrokerId, ...metrics: object[]): Promise<void> {
   assert.is((await write(cluster, id, requestOf(metrics))).reason, '');
@@ -159,6 +132,108 @@ test('the empty buckets of a delta do not lower the scale of its total', async (
   const at = cluster.clock.now() - 60_000;
   await send(cluster, ONE, exponential(at, at + 10_000, [1.5, 100], 8));
   assert.equal(since(cluster, at, 'latency').at(-1), [10_000, histogramOf([1.5, 100], 8)]);
+});
+
+test('an interval with only zeros does not make the total coarse, also if it is the first one', async () => {
+  const cluster = await started(1, 1, 1);
+  const at = cluster.clock.now() - 60_000;
+  for (const [n, observed] of [[0], [130, 137], [0], [], [131]].entries())
+    await send(cluster, ONE, exponential(at + n * 1_000, at + (n + 1) * 1_000, observed, observed[0] ? 7 : 0));
+  assert.equal(since(cluster, at, 'latency').at(-1), [5_000, histogramOf([0, 130, 137, 0, 131], 7)]);
+});
+
+test('equal deltas that cover no interval all count, but a request that is sent again after a failure counts once', async () => {
+  const latency = { networkMs: 20, syncMs: 3 };
+  const cluster = createWorld({ brokers: 3, shards: 1, replicas: 3, seed: 1, latency });
+  for (const id of IDS) cluster.start(id);
+  await cluster.until('they are ready', allReady(cluster));
+  const at = Math.floor(cluster.clock.now() / 1_000) * 1_000 - 60_000;
+  const line = (second: number) => orders(at + second * 1_000, at + second * 1_000, 1);
+  const total = () => since(cluster, at, 'orders_total', {}, leaderOf(cluster)).at(-1)?.[1];
+  for (let n = 0; n < 50; n++) await send(cluster, IDS[n % 3] as BrokerId, line(Math.floor(n / 5)));
+  assert.is(total(), 50);
+
+  const leader = leaderOf(cluster) as BrokerId;
+  const other = IDS.find((id) => id !== leader) as BrokerId;
+  const sender = new AbortController();
+  const caller = { forwarded: false, remoteAddress: '', signal: sender.signal };
+  const applied = cluster.broker(leader).shards.get(0)?.counters.samplesApplied;
+  const lost = cluster.broker(other).service.write(requestOf([line(9)]), caller);
+  await cluster.until('the leader has it', () => cluster.broker(leader).shards.get(0)?.counters.samplesApplied !== applied);
+  sender.abort(new Error('the sender has waited long enough'));
+  assert.is(await lost.catch(() => 'failed'), 'failed');
+  await send(cluster, other, line(9));
+  assert.equal([total(), cluster.broker(leader).shards.get(0)?.counters.repeatedDeltas], [51, 1]);
+  await send(cluster, other, line(9));
+  assert.is(total(), 52);
+
+  cluster.crash(leader);
+  await cluster.until('another one leads', () => leaderOf(cluster) !== undefined);
+  await send(cluster, leaderOf(cluster) as BrokerId, line(9));
+  assert.is(total(), 53);
+});
+
+test('a large request does not hold up the deltas of another sender', async () => {
+  const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, latency: { networkMs: 1, syncMs: 5 } });
+  cluster.start(ONE);
+  await cluster.until('it is ready', allReady(cluster));
+  const at = cluster.clock.now() - 60_000;
+  const wide = Array.from({ length: 160 }, (_, n) => 2 ** (n / 8));
+  const many = Array.from({ length: 600 }, (_, n) => exponential(at + n * 10, at + n * 10 + 10, n === 0 ? wide : [1]));
+  const { service } = cluster.broker(ONE);
+  const large = service.write(requestOf(many), { forwarded: false, remoteAddress: '' });
+  const countOf = () => cluster.broker(ONE).shards.get(0)?.counters.samplesApplied ?? 0;
+  await cluster.until('it has begun', () => countOf() > 0);
+  await write(cluster, ONE, requestOf([orders(at, at + 1, 1)], OTLP_JSON, { 'service.name': 'other' }));
+  const meanwhile = countOf();
+  await answerOf(cluster, 'the large one', large);
+  assert.ok(meanwhile < countOf());
+  assert.is(since(cluster, at, 'latency').length, 601);
+});
+
+test('an idle time is zero growth, in memory, in files and in rollups, and after a restart', async () => {
+  const snapshots = { everyEntries: 8 };
+  const options = { brokers: 1, shards: 1, replicas: 1, seed: 1, history: true, heartbeatMs: 1_000, snapshots };
+  const cluster = createWorld(options);
+  cluster.start(ONE);
+  await cluster.until('it is ready', allReady(cluster));
+  await switchOff(cluster, () => true);
+  const MINUTE = 60_000;
+  await cluster.advance(10 * MINUTE - (cluster.clock.now() % (10 * MINUTE)));
+  const first = cluster.clock.now();
+  const sizes = { count: 6, sum: 6, bucketCounts: [6, 0], explicitBounds: [1] };
+  const six = [1, 1, 1, 1, 1, 1];
+  for (let startMs = first - 57.5 * MINUTE; startMs < first; startMs += 10 * MINUTE) {
+    const timeMs = startMs + MINUTE;
+    const times = span(startMs, timeMs);
+    const explicit = { name: 'size', histogram: { ...DELTA, dataPoints: [{ ...times, ...sizes }] } };
+    await send(cluster, ONE, orders(startMs, timeMs, 6), explicit, exponential(startMs, timeMs, six));
+  }
+  async function rates(metric: string, fromMinute: number, toMinute: number, step = ''): Promise<number[]> {
+    const start = first + fromMinute * MINUTE;
+    const end = first + toMinute * MINUTE;
+    const path = `/api/v1/aggregate?metric=${encodeURIComponent(metric)}&fn=rate&start=${start}&end=${end - 1}${step && `&step=${step}`}`;
+    const { body } = await answerOf(cluster, 'the answer', cluster.fetchJson(`http-${ONE}:1`, path));
+    return (
+      (body as { series: { values: number[] }[] }).series[0]?.values.map((value) => Number(value.toFixed(4))) ?? []
+    );
+  }
+  async function check(): Promise<void> {
+    for (const metric of ['orders_total', 'size_count', 'latency{__histogram__=count}'])
+      assert.equal(await rates(metric, -60, 0), [0.01], metric);
+    assert.equal(await rates('orders_total', -30, 0, '5m'), [0.02, 0, 0.02, 0, 0.02, 0]);
+    assert.equal(await rates('orders_total', -9.5, -1.5), [0.0125]);
+  }
+  await check();
+  assert.equal(await rates('orders_total', -5, 0), [0], 'without any sample');
+  await cluster.advance(130 * MINUTE);
+  assert.equal(since(cluster, first), [], 'the series has left memory');
+  cluster.crash(ONE);
+  cluster.start(ONE);
+  await cluster.until('it is ready', allReady(cluster));
+  await check();
+  await send(cluster, ONE, orders(first + 118 * MINUTE, first + 119 * MINUTE, 72));
+  assert.equal(await rates('orders_total', -60, 130), [Number((108 / 11_400).toFixed(4))], 'from files and memory');
 });
 
 test('the totals are exact after crashes, restarts from snapshots, and requests that are repeated in any order', async () => {

@@ -1,12 +1,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { samplesOfHistogram } from '../../../src/actors/cluster/shard/series/delta-samples.ts';
-import { RecentSamples } from '../../../src/actors/cluster/shard/series/recent-samples.ts';
 import { finish } from '../../../src/core/base/work.ts';
 import { histogramsIn } from '../../../src/core/data/histograms/in-records.ts';
 import { joinSamples, wholeSeriesOf } from '../../../src/core/data/histograms/join-series.ts';
 import { CUSTOM_SCHEMA, NO_BUCKETS } from '../../../src/core/data/histograms/native-histogram.ts';
-import { definitionOfPart, partOf, splitHistogram } from '../../../src/core/data/histograms/parts.ts';
+import { partOf } from '../../../src/core/data/histograms/parts.ts';
 import { labelsOf } from '../../../src/core/data/prometheus/selector.ts';
 import { prometheus } from '../../../src/core/data/proto/proto.ts';
 import { SeriesBlocks } from '../../../src/core/data/protocols/series-blocks.ts';
@@ -112,20 +110,6 @@ test('a wrong histogram costs only itself, and the sender learns why', () => {
     assert.match(report.reason, reason);
     assert.equal([report.rejected, readBack(report.series)], [1, [[histogramOf([1])]]]);
   }
-});
-
-test('a late delta is refused if a part of the total before it has left memory', () => {
-  const whole = { metric: 'wait', labels: {}, unit: '', kind: 'counter' } as const;
-  const { names, values } = splitHistogram(histogramOf([1, 2]));
-  const columns = names.map((name, at) => {
-    const recent = new RecentSamples();
-    for (const time of name === 'sum' ? [3_000] : [1_000, 3_000]) recent.set(time, values[at] ?? 0);
-    return [name, { definition: definitionOfPart(whole, name), recent }] as const;
-  });
-  const add = (timeMs: number) =>
-    samplesOfHistogram(whole, new Map(columns), histogramOf([4]), { startMs: timeMs - 1, timeMs });
-  assert.is(add(2_000), null);
-  assert.ok(add(4_000));
 });
 
 test.run();

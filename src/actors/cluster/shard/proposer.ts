@@ -31,10 +31,7 @@ export interface Proposer {
   announce(update: HostUpdate): void;
   /** Leadership began or ended. Pending entries belong to the previous leadership. */
   leadershipChanged(): void;
-  /** These three are described at `ShardCounters` in shard.ts. */
-  readonly duplicates: number;
-  readonly conflicts: number;
-  readonly refusedSamples: number;
+  readonly counters: Readonly<EntryFiller['counters']>;
   stop(): void;
 }
 
@@ -125,15 +122,7 @@ export function createProposer(ports: ProposerPorts): Proposer {
       if (!raft.status.serving) refuseAll();
       else if (queue.hasProposals()) timer.schedule(true);
     },
-    get duplicates() {
-      return filler.counters.duplicates;
-    },
-    get conflicts() {
-      return filler.counters.conflicts;
-    },
-    get refusedSamples() {
-      return filler.counters.refusedSamples;
-    },
+    counters: filler.counters,
     stop() {
       stopped = true;
       timer.stop();

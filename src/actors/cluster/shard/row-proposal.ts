@@ -40,6 +40,12 @@ export interface RefusedSamples {
 
 export type ProposalOutcome = Outcome<RefusedSamples | null>;
 
+/** The proposal for a further attempt. The earlier one may have stored its deltas. */
+export const asRepeated = (proposal: RowProposal): RowProposal =>
+  proposal.deltas?.some(({ isNew }) => isNew) === true
+    ? { ...proposal, deltas: proposal.deltas.map((delta) => ({ ...delta, isNew: false })) }
+    : proposal;
+
 export const schemasOf = ({ rows, samples = [] }: Pick<RowProposal, 'rows' | 'samples'>): ReadonlySet<Schema> =>
   new Set([...rows, ...samples].map(({ schema }) => schema));
 

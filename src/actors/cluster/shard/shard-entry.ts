@@ -24,6 +24,7 @@ export class EntryDraft {
   readonly #hosts = new Map<HostId, vedette.v1.IHostChange>();
   readonly #isLogged: (schema: Pick<Schema, 'hash'>) => boolean;
   readonly #deletesByIndex: boolean;
+  readonly #deltaMetrics = new Set<number>();
   #bytes = 0;
   #isImport = false;
 
@@ -80,6 +81,11 @@ export class EntryDraft {
     this.#bytes += change === undefined ? seriesBytes(schema.series) : changeBytes(change);
   }
 
+  addDeltaMetric(metric: number): void {
+    this.#deltaMetrics.add(metric);
+    this.#bytes += 4;
+  }
+
   /** Replaces an earlier record of the same host in this entry. */
   setHost(change: HostChange): void {
     const record = hostToProto(change);
@@ -91,6 +97,7 @@ export class EntryDraft {
     const head = vedette.v1.ShardEntry.encode({
       stampMs,
       schemas: [...this.#schemas.values()],
+      deltaMetrics: [...this.#deltaMetrics],
       hosts: [...this.#hosts.values()],
       longParts: true,
       ...(this.#deletesByIndex && { deletesByIndex: true }),
@@ -121,7 +128,7 @@ export function decodeEntry(
     () => `entry ${index} has format ${payload[0]}; this version supports ${OLDEST_FORMAT} to ${FORMAT_OF_IMPORT}`,
   );
   const { head, rowsOffset } = decodeHead(payload, 1);
-  const { stampMs, schemas: included, hosts, longParts, deletesByIndex } = vedette.v1.ShardEntry.decode(head);
+  const { stampMs, schemas: included, hosts, longParts, deletesByIndex, deltaMetrics } = vedette.v1.ShardEntry.decode(head);
   // A base counts as used, so that it stays in the table as long as this entry can be read.
   const useBase = (hash: string) => {
     const base = schemas.find(hash);
@@ -144,6 +151,7 @@ export function decodeEntry(
     hosts: hosts.map(hostFromProto),
     hasLongParts: longParts,
     deletesByIndex,
+    ...(deltaMetrics.length > 0 && { deltaMetrics }),
   };
   return format === FORMAT_OF_IMPORT ? { ...entry, samples: [], imported: samples } : entry;
 }

@@ -1,15 +1,20 @@
 // Reduces the hosts that have selected series in a series store. Worker threads cannot read the store, so this runs on the main thread, with
 // pauses, series by series. It includes the rows of these hosts, because a series may have samples in both places.
+import { isGrowth } from '../../../core/data/compute/growth.ts';
 import type { PartialResult } from '../../../core/data/compute/partial.ts';
+import { hasFallenIdle } from '../../../core/data/compute/rate.ts';
 import { endOfHost, type ReduceRequest } from '../../../core/data/compute/request.ts';
 import { SeriesCells, SLICE_SAMPLES } from '../../../core/data/compute/series-cells.ts';
 import type { Millis } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { isOfDeltas } from '../../../core/data/series/delta-metrics.ts';
+import type { TimeRange } from '../../../core/data/series/store.ts';
 import { labelsOfHost } from '../../../core/data/model/labels.ts';
 import { predicateOf } from '../../../core/data/series/predicate.ts';
 import { matchHostNames } from '../../../core/data/model/own-hosts.ts';
 import type { TimesAndValues } from '../../../core/data/series/sorted-samples.ts';
 import type { Work } from '../../../core/base/work.ts';
-import { findHosts, type FoundHost, later, missingAt, partsOf, seriesOf } from './find-series.ts';
+import { findHosts, type FoundHost, later, missingAt, partsOf, type SeriesInMemory, seriesOf } from './find-series.ts';
 import { measuredOf } from './join-samples.ts';
 import type { ReadableShard } from './reader.ts';
 
@@ -18,9 +23,27 @@ export function* findStoredHosts(shards: readonly ReadableShard[], request: Redu
   const isWanted = matchHostNames(request.hosts);
   const found: FoundHost[][] = [];
   const wanted = predicateOf(request.metrics, 'metric');
-  for (const shard of shards)
-    found.push(yield* findHosts(shard, [...shard.series.hostIds()].filter(isWanted), wanted, request, true));
+  for (const shard of shards) {
+    const ids = [...shard.series.hostIds()].filter(isWanted);
+    found.push(yield* findHosts(shard, ids, wanted, withIdleTime(shard, request) ?? request, true));
+  }
   return found.flat();
+}
+
+/** A counter of deltas has the growth 0 in a range without samples. Returns the range in which to look for one; null if none is needed. */
+function withIdleTime({ series }: ReadableShard, { fn, holdsFirsts, startMs, endMs }: ReduceRequest): TimeRange | null {
+  const isNeeded = isGrowth(fn) && holdsFirsts !== true && series.deltaMetrics.size > 0;
+  return isNeeded ? { startMs: startMs - limits.series.endedKeptMs, endMs } : null;
+}
+
+function isIdle(shard: ReadableShard, series: SeriesInMemory, request: ReduceRequest): boolean {
+  const range = withIdleTime(shard, request);
+  if (range === null || !isOfDeltas(shard.series.deltaMetrics, series.definition)) return false;
+  const { times } = measuredOf(partsOf(series, range));
+  const lastMs = times.at(-1);
+  return (
+    lastMs !== undefined && hasFallenIdle(request.endMs - lastMs, lastMs - (times.at(-2) ?? Number.NEGATIVE_INFINITY))
+  );
 }
 
 /** The result has all hosts of a top k. @throws VedetteError INVALID_ARGUMENT if it has too many values. */
@@ -33,9 +56,11 @@ export function* reduceStored(hosts: readonly FoundHost[], request: ReduceReques
     for (const series of range.endMs < range.startMs ? [] : yield* seriesOf(host)) {
       const parts = partsOf(series, range);
       const samples = measuredOf(parts);
-      if (samples.times.length === 0) yield 200;
-      else
-        yield* cells.addSamples({ host: host.id, hostLabels: labels, definition: parts.definition }, lasting(samples));
+      const { deltaMetrics } = host.shard.series;
+      const added = { host: host.id, hostLabels: labels, definition: parts.definition, deltaMetrics };
+      if (samples.times.length > 0 || isIdle(host.shard, series, request))
+        yield* cells.addSamples(added, lasting(samples));
+      else yield 200;
     }
     missingThroughMs = later(missingThroughMs, missingAt(host, request));
   }

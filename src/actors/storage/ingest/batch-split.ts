@@ -2,7 +2,7 @@
 // of one host) that is too large is split between rows. Its pieces may be applied separately, because a batch is acknowledged only when all
 // of it was applied.
 import { cached } from '../../../core/base/cached.ts';
-import type { HostRows, SampleRecord, Schema } from '../../../core/data/model/frame.ts';
+import type { HostRows, SampleRecord, Schema, SeriesDefinition } from '../../../core/data/model/frame.ts';
 import type { HostId, ShardId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { definitionBytes, labelBytes, selectRows, seriesBytes } from '../../../core/data/model/series-codec.ts';
@@ -106,24 +106,36 @@ export function createBatchSplit(shardOf: (host: HostId) => ShardId): BatchSplit
   };
 }
 
-/** The deltas of OTLP get proposals of their own. They are in order of time, because a late delta changes the samples after it. */
+/** The deltas of OTLP get proposals of their own. Those of a series stay together and in order of time, so that the leader adds them in one pass. */
 export function* splitDeltas(
   all: readonly Delta[],
   shardOf: (host: HostId) => ShardId,
 ): Work<ReturnType<BatchSplit['finish']>> {
   const parts: ReturnType<BatchSplit['finish']> = [];
   const open = new Map<ShardId, { readonly deltas: Delta[]; bytes: number }>();
-  yield* each(yield* sorted([...all], 2, (a, b) => a.timeMs - b.timeMs), 100, (delta) => {
-    const shard = shardOf(delta.host);
-    const bytes = deltaBytes(delta);
-    let part = open.get(shard);
-    if (part === undefined || part.bytes + bytes > proposalBytes) {
-      open.set(shard, (part = { deltas: [], bytes: 0 }));
-      parts.push({ shard, proposal: { rows: [], hosts: [], deltas: part.deltas } });
-    }
-    part.deltas.push(delta);
-    part.bytes += bytes;
-  });
+  const bySeries = new Map<HostId, Map<SeriesDefinition | undefined, Delta[]>>();
+  yield* each(yield* sorted([...all], 2, (a, b) => a.timeMs - b.timeMs), 5, (delta) =>
+    cached(
+      cached(bySeries, delta.host, () => new Map()),
+      delta.series[0],
+      (): Delta[] => [],
+    ).push(delta),
+  );
+  yield* each(
+    [...bySeries.values()].flatMap((ofHost) => [...ofHost.values()].flat()),
+    100,
+    (delta) => {
+      const shard = shardOf(delta.host);
+      const bytes = deltaBytes(delta);
+      let part = open.get(shard);
+      if (part === undefined || part.bytes + bytes > proposalBytes) {
+        open.set(shard, (part = { deltas: [], bytes: 0 }));
+        parts.push({ shard, proposal: { rows: [], hosts: [], deltas: part.deltas } });
+      }
+      part.deltas.push(delta);
+      part.bytes += bytes;
+    },
+  );
   return parts;
 }
 

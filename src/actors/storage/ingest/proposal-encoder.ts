@@ -7,7 +7,13 @@
 import { cached } from '../../../core/base/cached.ts';
 import type { Schema } from '../../../core/data/model/frame.ts';
 import type { BrokerId } from '../../../core/base/ids.ts';
-import { encodeProposal, type ProposalOutcome, type RowProposal, schemasOf } from '../../cluster/shard/row-proposal.ts';
+import {
+  asRepeated,
+  encodeProposal,
+  type ProposalOutcome,
+  type RowProposal,
+  schemasOf,
+} from '../../cluster/shard/row-proposal.ts';
 import type { Shard } from '../../cluster/shard/shard.ts';
 
 /** The brokers that were sent the series of a schema. */
@@ -33,7 +39,7 @@ export class ProposalEncoder {
     if (!this.#isRetry)
       return encodeProposal(this.#proposal, (schema) => this.#noteSent(broker, schema) || isLogged(schema), true);
     for (const schema of schemasOf(this.#proposal)) this.#noteSent(broker, schema);
-    return (this.#forRetries ??= encodeProposal(this.#proposal, isLogged));
+    return (this.#forRetries ??= encodeProposal(asRepeated(this.#proposal), isLogged));
   }
 
   failed(outcome: ProposalOutcome): void {

@@ -9,7 +9,12 @@ import type { Clock, Timer } from '../../../streams/time/clock.ts';
 import type { Random } from '../../../streams/random.ts';
 import { backoffDelay } from '../../../streams/time/backoff.ts';
 import type { Directory } from '../../cluster/shard/directory.ts';
-import type { ProposalOutcome, RefusedSamples, RowProposal } from '../../cluster/shard/row-proposal.ts';
+import {
+  asRepeated,
+  type ProposalOutcome,
+  type RefusedSamples,
+  type RowProposal,
+} from '../../cluster/shard/row-proposal.ts';
 import { ProposalEncoder, type SentSchemas } from './proposal-encoder.ts';
 
 export interface Router {
@@ -35,7 +40,8 @@ export function createRouter(directory: Directory, clock: Clock, random: Random)
   const sent: SentSchemas = new WeakMap();
 
   return {
-    submit(shard, proposal, done) {
+    submit(shard, first, done) {
+      let proposal = first;
       const startedAt: Millis = clock.monotonic();
       let attempt = 0;
       let timer: Timer | null = null;
@@ -87,6 +93,7 @@ export function createRouter(directory: Directory, clock: Clock, random: Random)
         leaderChange?.unsubscribe();
         if (result.outcome === 'done') return end(null, result.value ?? undefined);
         if (result.outcome === 'notDone') lastKnownLeader = result.leader;
+        proposal = asRepeated(proposal);
         encoder.failed(result);
         if (clock.monotonic() - startedAt >= batchDeadlineMs) {
           const code = result.outcome === 'notDone' ? result.code : 'UNAVAILABLE';

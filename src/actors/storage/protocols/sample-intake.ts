@@ -9,7 +9,7 @@ import type { SampleRecord } from '../../../core/data/model/frame.ts';
 import type { HostId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { vedette } from '../../../core/data/proto/proto.ts';
-import type { Delta } from '../../../core/data/protocols/otlp-deltas.ts';
+import type { Attempt, Delta } from '../../../core/data/protocols/otlp-deltas.ts';
 import { readOtlpMetrics } from '../../../core/data/protocols/otlp-metrics.ts';
 import { decodeOtlp, measureOtlp } from '../../../core/data/protocols/otlp-request.ts';
 import type { Refused } from '../../../core/data/protocols/refusals.ts';
@@ -28,6 +28,7 @@ import { createQueryQueue } from '../../../streams/concurrency.ts';
 import type { Random } from '../../../streams/random.ts';
 import { repeat } from '../../../streams/time/repeat.ts';
 import { runWork, whenAborted } from '../../../streams/run-work.ts';
+import { createRequestIds } from './request-ids.ts';
 import { TOKEN_HOST_LENGTH_MAX, TOKEN_HOSTS_MAX } from '../../base/api/caller.ts';
 import type { CallContext } from '../../base/api/monitor-service.ts';
 import { uncompressSnappy } from '../../base/stores/snappy.ts';
@@ -108,6 +109,7 @@ interface Request {
   readonly checkHost: (host: HostId) => void;
   readonly place?: Origin['place'];
   readonly showsLife: boolean;
+  readonly attempt?: Attempt | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly sender?: string | undefined;
   readonly times?: AcceptedTimes | undefined;
@@ -131,6 +133,7 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
   );
   const [small, large] = [oneAtATime(), oneAtATime()];
   const open = new Set<AbortController>();
+  const withId = createRequestIds(clock, random.fork('requests'));
   const waiting = { bytes: 0, samples: 0 };
   let sweep: Promise<void> | null = null;
 
@@ -166,12 +169,14 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
     open.add(own);
     waiting.bytes += request.bytes;
     try {
+      const { checkHost, attempt } = request;
       const times = request.times ?? sink.acceptedTimes();
       const namesSenders = ports.namesSenders?.() === true;
       const batch = new SampleBatch({
         blocks,
         times,
-        checkHost: request.checkHost,
+        checkHost,
+ attempt,
         newBytesMax,
         isImport,
         namesSenders,
@@ -197,7 +202,9 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
   return {
     known: blocks,
     async write(request, caller, own) {
-      const response = await write(take, ports.writers ?? {}, request, caller, { refused: ports.refused, ...own });
+      const response = await withId(request, (whole) =>
+        write(take, ports.writers ?? {}, whole, caller, { refused: ports.refused, ...own }),
+      );
       // Agents of 0.7.0 send native histograms only after an answer with this field.
       return { storesHistograms: true, ...response };
     },
@@ -254,6 +261,7 @@ async function write(
       ...readerOf(format ?? REMOTE_WRITE_1, body ?? new Uint8Array(0), moreBodies ?? []),
       ...origin,
       showsLife: noHeartbeats !== true,
+      attempt: { requestId: request.requestId ?? 0, isRepeat: request.isRepeat === true },
       signal: caller.signal,
       sender: caller.connection,
       times: own.times,

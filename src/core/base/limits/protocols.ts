@@ -77,12 +77,21 @@ export const deltas = {
   pauseMs: 1_000,
   /** The used buckets in the total of an exponential histogram. Beyond them, its scale is lowered. SDKs keep 160 by default. */
   bucketsMax: 640,
-  /** The later samples that one late delta may raise, and the size of its record with the labels. Otherwise it is refused. */
+  /** The later samples that late deltas may raise. Beyond them, a counter restarts at zero among these samples, and another sum refuses the delta. */
   raisedSamplesMax: 20_000,
+  /** The totals between two such restarts. Each delta may also raise this many without counting toward `raisedSamplesMax`. */
+  restartEvery: 32,
+  /** The samples in one record, and its size with the labels. */
+  recordSamplesMax: 32_000,
   recordBytesMax: 720 * KIB,
   /** The leader remembers who sent the deltas of a series for this time, and for this many. It recognizes older repeats by their values. */
   fingerprintMs: 60_000,
   fingerprintsMax: 1_024,
+  /** A server remembers this many requests that have failed, until none has for this time. */
+  failedRequestsMax: 10_000,
+  failedRequestMs: 60 * 60_000,
+  /** The metrics of jobs that a shard knows to come as deltas. The oldest is forgotten, until its next delta. */
+  metricsMax: 50_000,
   /** The work for one entry, in samples. */
   samplesAtOnce: 50_000,
 } as const;

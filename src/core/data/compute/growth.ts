@@ -3,13 +3,17 @@
 //
 // So the steps of a counter whose older samples are in files cannot be computed apart. Memory holds back its first stretch of the counter,
 // and the files add it after their own samples.
+//
+// A sender of OTLP is silent while it counts nothing: between its deltas, before a count begins, and after a short run. Such an idle time
+// counts as if the counter had reported its value at the end of each step. Rows have no such counters, so native/reduce.cc needs none of this.
 import type { HostId, Millis } from '../../base/ids.ts';
 import { MINUTE_MS } from '../../base/text/units.ts';
 import type { Span } from '../history/spans.ts';
 import type { SeriesDefinition } from '../model/frame.ts';
+import { isCountStart } from '../series/sample-record.ts';
 import { addTo, CELL } from './cells.ts';
 import type { ReduceFunction } from './functions.ts';
-import { BRIDGED_MAX_MS, fillsStep, isPause, type Run, startOf } from './rate.ts';
+import { BRIDGED_MAX_MS, fillsStep, hasFallenIdle, isPause, type Run, startOf, wasIdle } from './rate.ts';
 import { type Range, stepOf } from './request.ts';
 
 /** Successive samples of a counter. */
@@ -53,6 +57,8 @@ export const isGrowth = ({ kind }: ReduceFunction): boolean => kind === 'rate' |
 
 const growthFrom = (before: number, value: number): number => (value >= before ? value - before : value);
 
+const endOfMinute = (ms: Millis): Millis => (Math.floor(ms / MINUTE_MS) + 1) * MINUTE_MS;
+
 interface GrowingGroup {
   readonly cells: Float64Array;
   readonly runs: Run[];
@@ -79,16 +85,25 @@ export class Growth {
   /** The stretches after a long gap wait until their minute ends, because their interval decides whether the gap is a pause. */
   readonly #waiting: { readonly stretch: Stretch; readonly last: number }[] = [];
   #waitEndMs = Number.POSITIVE_INFINITY;
+  readonly #isOfDeltas: boolean;
+  readonly #hasStarts: boolean;
+  /** The time between the last two samples, that of the last count's start, and the number of samples that stand for idle times. */
+  #lastIntervalMs = Number.POSITIVE_INFINITY;
+  #countStartMs = Number.NEGATIVE_INFINITY;
+  #idleSamples = 0;
 
-  /** @param hold gets the first run instead of the group. */
+  /** @param hold gets the first run instead of the group. @param sends is set for the counter of a job, which may be a sender of OTLP. */
   constructor(
     request: Range & { readonly fn: ReduceFunction },
     group: GrowingGroup,
     hold?: (first: HeldStretch) => void,
+    sends?: 'deltas' | 'totals',
   ) {
     this.#request = request;
     this.#group = group;
     this.#hold = hold;
+    this.#isOfDeltas = sends === 'deltas';
+    this.#hasStarts = sends !== undefined;
   }
 
   addSamples(times: ArrayLike<number>, values: ArrayLike<number>): void {
@@ -99,7 +114,8 @@ export class Growth {
       const first = values[from] as number;
       const stepEndMs = stepMs === null ? Number.POSITIVE_INFINITY : (Math.floor(firstMs / stepMs) + 1) * stepMs;
       this.#advanceTo(firstMs);
-      const nextMs = Math.min(stepEndMs, this.#waitEndMs);
+      // Idle times follow from stretches, so these must be the same as in rollups.
+      const nextMs = Math.min(stepEndMs, this.#isOfDeltas ? endOfMinute(firstMs) : this.#waitEndMs);
       let last = first;
       let lost = 0;
       for (; to < times.length && (times[to] as number) < nextMs; to++) {
@@ -128,19 +144,50 @@ export class Growth {
     }
   }
 
-  /** Call it after the last samples. @param next what memory has held back of this counter. */
-  end(next?: HeldStretch): void {
+  /** Call it after the last samples. @param next what memory has held back of this counter. @returns the number of idle steps. */
+  end(next?: HeldStretch): number {
     this.#release(next?.firstMs ?? Number.POSITIVE_INFINITY);
     if (next !== undefined) this.#add(next, Number.NaN, next.intervalMs);
+    else if (this.#endsIdle()) this.#idleUntil(this.#request.endMs, this.#last, true);
     this.#endRun(next?.goesOn ?? false);
+    return this.#idleSamples;
+  }
+
+  #endsIdle(): boolean {
+    const isShortRun = this.#lastMs - this.#countStartMs <= BRIDGED_MAX_MS;
+    return (this.#isOfDeltas || isShortRun) && hasFallenIdle(this.#request.endMs - this.#lastMs, this.#lastIntervalMs);
+  }
+
+  /** Tells whether the counter was idle up to this stretch. Before the first stretch of memory, only the files know that. */
+  #followsIdle({ firstMs, first }: Stretch, intervalMs: Millis): boolean {
+    if (!this.#hasStarts) return false;
+    if (this.#step >= 0) return isCountStart(first) || (this.#isOfDeltas && growthFrom(this.#last, first) === 0);
+    if (this.#hold !== undefined) return false;
+    return isCountStart(first) || (this.#isOfDeltas && wasIdle(firstMs - this.#request.startMs, intervalMs));
+  }
+
+  /** Repeats the last value. @param first stands for it if there is none yet. @param isEnd true to repeat it at that very time, too. */
+  #idleUntil(toMs: Millis, first: number, isEnd = false): void {
+    const request = this.#request;
+    const value = this.#step < 0 ? first : this.#last;
+    const repeatAt = (ms: Millis) => {
+      if (ms <= this.#lastMs) return;
+      this.#idleSamples++;
+      this.#extend({ count: 1, firstMs: ms, first: value, lastMs: ms, growth: 0 }, value, false);
+    };
+    if (this.#step < 0 && request.startMs < toMs) repeatAt(request.startMs);
+    for (let step = Math.max(0, this.#step); step < stepOf(request, toMs); step++)
+      repeatAt(startOf(request, step + 1) - 1);
+    if (isEnd) repeatAt(toMs);
   }
 
   /** Ends or begins a wait, before the stretch that begins at this time. */
   #advanceTo(firstMs: Millis): void {
     if (firstMs >= this.#waitEndMs) this.#release(firstMs);
-    if (this.#request.fn.kind !== 'rate' || this.#waiting.length > 0) return;
-    const needsInterval = this.#step < 0 ? this.#hold !== undefined : firstMs - this.#lastMs > MINUTE_MS;
-    if (needsInterval) this.#waitEndMs = (Math.floor(firstMs / MINUTE_MS) + 1) * MINUTE_MS;
+    if ((this.#request.fn.kind !== 'rate' && !this.#isOfDeltas) || this.#waiting.length > 0) return;
+    const needsInterval =
+      this.#step < 0 ? this.#hold !== undefined || this.#isOfDeltas : firstMs - this.#lastMs > MINUTE_MS;
+    if (needsInterval) this.#waitEndMs = endOfMinute(firstMs);
   }
 
   #accept(stretch: Stretch, last: number): void {
@@ -162,10 +209,20 @@ export class Growth {
   }
 
   /** The stretch must be within one step, and have no pause. @param last its last value, which only a later stretch needs. */
-  #add({ count, firstMs, first, lastMs, growth }: Stretch, last: number, intervalMs: Millis): void {
+  #add(stretch: Stretch, last: number, intervalMs: Millis): void {
+    const { count, firstMs, first, lastMs } = stretch;
+    const gapMs = firstMs - this.#lastMs;
+    const isIdle = this.#followsIdle(stretch, intervalMs);
+    const mayPause = this.#step >= 0 && this.#request.fn.kind === 'rate' && !isIdle && !this.#isOfDeltas;
+    if (isIdle) this.#idleUntil(firstMs, first);
+    if (this.#hasStarts && isCountStart(first)) this.#countStartMs = firstMs;
+    this.#lastIntervalMs = count > 1 ? (lastMs - firstMs) / (count - 1) : gapMs;
+    this.#extend(stretch, last, mayPause && isPause(gapMs, intervalMs));
+  }
+
+  #extend({ count, firstMs, first, lastMs, growth }: Stretch, last: number, resumes: boolean): void {
     const step = stepOf(this.#request, firstMs);
     const gapMs = firstMs - this.#lastMs;
-    const resumes = this.#step >= 0 && this.#request.fn.kind === 'rate' && isPause(gapMs, intervalMs);
     const isFirst = this.#step < 0 || resumes;
     if (step !== this.#step || resumes) {
       this.#endRun(!resumes && gapMs <= BRIDGED_MAX_MS);

@@ -11,7 +11,9 @@
 // Series are sampled at different moments. So one that begins or ends within an interval of those beside it counts for the same time as they do.
 //
 // A pause splits a series, and its parts count like two series. The time and the growth between them do not count.
+// An idle time is no pause: the series is known not to have grown (growth.ts).
 import type { Millis } from '../../base/ids.ts';
+import { limits } from '../../base/limits.ts';
 import { MINUTE_MS } from '../../base/text/units.ts';
 import { CELL, momentOf, seriesIn } from './cells.ts';
 import { type Range, stepsOf } from './request.ts';
@@ -41,6 +43,13 @@ export const BRIDGED_MAX_MS = 300_000;
  */
 export const isPause = (gapMs: Millis, intervalMs: Millis): boolean =>
   gapMs > MINUTE_MS && gapMs > PAUSE_INTERVALS * intervalMs;
+
+/** Tells whether a counter of deltas was idle before its first sample in a range. Otherwise that sample ends a delta that began earlier. */
+export const wasIdle = (gapMs: Millis, intervalMs: Millis): boolean => gapMs > SLACK_INTERVALS * intervalMs;
+
+/** Tells whether it has been idle since its last sample. Otherwise its next delta may be on its way. */
+export const hasFallenIdle = (gapMs: Millis, intervalMs: Millis): boolean =>
+  gapMs > 2 * Math.min(intervalMs, limits.deltas.spanMaxMs) + LATE_MS;
 
 export const startOf = ({ startMs, stepMs }: Range, step: number): Millis =>
   step === 0 || stepMs === null ? startMs : (Math.floor(startMs / stepMs) + step) * stepMs;

@@ -4,6 +4,7 @@ import { cached } from '../../base/cached.ts';
 import type { SeriesDefinition } from '../model/frame.ts';
 import type { Span } from '../history/spans.ts';
 import type { HostId } from '../../base/ids.ts';
+import { type DeltaMetrics, isOfDeltas } from '../series/delta-metrics.ts';
 import type { TimesAndValues } from '../series/sorted-samples.ts';
 import { each, type Work } from '../../base/work.ts';
 import { addExtreme, addMoment, addTo, CELL, mergeCell, momentsOf, valueOf } from './cells.ts';
@@ -51,6 +52,7 @@ export interface AddedSeries {
   readonly host: HostId;
   readonly hostLabels: Readonly<Record<string, string>> | undefined;
   readonly definition: SeriesDefinition;
+  readonly deltaMetrics?: DeltaMetrics | undefined;
   /** For a counter in files: its first stretch in memory (growth.ts). */
   readonly next?: HeldStretch | undefined;
 }
@@ -100,13 +102,16 @@ export class SeriesCells {
   }
 
   /** Null unless the function is the growth of counters. */
-  #growthOf({ host, definition }: AddedSeries, group: Group): Growth | null {
+  #growthOf({ host, definition, deltaMetrics }: AddedSeries, group: Group): Growth | null {
     const { fn, holdsFirsts } = this.#request;
     const hold = (first: HeldStretch) => this.#firsts.push({ host, definition, ...first });
-    return isGrowth(fn) ? new Growth(this.#request, group, holdsFirsts ? hold : undefined) : null;
+    if (!isGrowth(fn)) return null;
+    const isOfJob = definition.kind === 'counter' && 'job' in definition.labels;
+    const sends = isOfDeltas(deltaMetrics, definition) ? 'deltas' : isOfJob ? 'totals' : undefined;
+    return new Growth(this.#request, group, holdsFirsts ? hold : undefined, sends);
   }
 
-  /** @param samples all of one series in the range. Up to `SLICE_SAMPLES` are added before the first pause. */
+  /** @param samples all of one series in the range. A counter of deltas without any was idle. Up to `SLICE_SAMPLES` are added before the first pause. */
   *addSamples(series: AddedSeries, { times, values }: TimesAndValues): Work<void> {
     const { fn, startMs, stepMs } = this.#request;
     const grid = { fn, startMs, stepMs: stepMs ?? 0, steps: this.#steps };
@@ -122,7 +127,7 @@ export class SeriesCells {
       if (this.#uncountedSamples > UNCOUNTED_MAX) yield* this.#countBuckets();
       yield 200 + 4 * slice.times.length;
     }
-    growth?.end(series.next);
+    if (growth !== null) yield 10 * growth.end(series.next);
   }
 
   /** @param spans all of one series in the range. No rollup may be in two steps. Not for quantiles. */
@@ -134,7 +139,7 @@ export class SeriesCells {
       else growth.addSpan(span);
       yield 20 + 2 * (span.to - span.from);
     }
-    growth?.end(series.next);
+    if (growth !== null) yield 10 * growth.end(series.next);
   }
 
   /** The result has all hosts of a top k. */

@@ -8,6 +8,7 @@ import { bucketCount, type NativeHistogram } from '../histograms/native-histogra
 import { PartJoiner, splitHistogram } from '../histograms/parts.ts';
 import type { SeriesDefinition } from '../model/frame.ts';
 import { seriesBytes, seriesFromProto, seriesToProto } from '../model/series-codec.ts';
+import { identityOf } from '../prometheus/selector.ts';
 import type { vedette } from '../proto/proto.ts';
 import { RESOURCE_LABEL, type Sender, senderBytes, senderFromProto } from './otlp-sender.ts';
 
@@ -48,6 +49,24 @@ export function deltaBytes({ host, series, histogram, sender }: Delta): number {
   const buckets = histogram === undefined ? 0 : bucketCount(histogram);
   return 150 + (sender ? senderBytes(sender) : 0) + host.length + seriesBytes(series) + 24 * (series.length + buckets);
 }
+
+/** The same for the deltas of a host that change the same series. */
+export function keyOfSeries({ series, histogram }: Delta): string {
+  const others = series.slice(1).map(({ metric, labels }) => labels['le'] ?? metric);
+  return `${identityOf(series[0] as SeriesDefinition)} ${histogram !== undefined} ${others.join()}`;
+}
+
+/** One attempt to store a request (actors/storage/protocols/request-ids.ts). */
+export interface Attempt {
+  readonly requestId: number;
+  readonly isRepeat: boolean;
+}
+
+/** A delta that covers no interval is a repeat only of one from the same request. */
+export const inAttempt = (delta: Delta, attempt: Attempt | undefined): Delta =>
+  delta.isNew === true && attempt !== undefined
+    ? { ...delta, fingerprint: (delta.fingerprint ^ attempt.requestId) >>> 0, isNew: !attempt.isRepeat }
+    : delta;
 
 /** The deltas of one request. Those of one series and one millisecond become one. */
 export class DeltaList {
@@ -102,6 +121,7 @@ export function deltaFromProto(given: vedette.v1.IProposedDelta): Delta {
     timeMs: given.timeMs ?? 0,
     fingerprint: given.fingerprint ?? 0,
     ...(given.sender && { sender: senderFromProto(given.sender) }),
+    ...(given.isNew === true && { isNew: true }),
   };
   const histogram = given.parts?.length ? new PartJoiner(given.parts).join((at) => values[at]) : undefined;
   const hasTimes = [delta.startMs, delta.timeMs].every(Number.isSafeInteger) && delta.startMs < delta.timeMs;

@@ -13,7 +13,7 @@ import { sizeText } from '../../base/text/units.ts';
 import { each, mapped, SLICE, sorted, type Work } from '../../base/work.ts';
 import { bucketCount, type NativeHistogram } from '../histograms/native-histogram.ts';
 import { COUNT_PART, PART_LABEL, partOf, splitHistogram } from '../histograms/parts.ts';
-import { type Delta, DeltaList } from './otlp-deltas.ts';
+import { type Attempt, type Delta, DeltaList, inAttempt } from './otlp-deltas.ts';
 import type { Sender } from './otlp-sender.ts';
 import { type Cause, Refusals } from './refusals.ts';
 import type { ReportedSeries } from './reported-series.ts';
@@ -26,6 +26,7 @@ export interface SampleBatchPorts {
   readonly checkHost: (host: HostId) => void;
   /** The memory for its hosts, and for the series that are not known yet. */
   readonly newBytesMax?: number;
+  readonly attempt?: Attempt | undefined;
   /** An import takes no deltas, because its samples are never in memory, where the totals are. */
   readonly isImport?: boolean | undefined;
   /** True if the records of OTLP say who has sent them. */
@@ -258,7 +259,10 @@ export class SampleBatch {
     if (this.#ports.isImport === true)
       return this.refusals.add('value', 1, `${first.shared.definition.metric} has deltas; import cumulative values`);
     if (!this.#admits('delta of', first, delta.timeMs, all.length)) return;
-    this.#deltas.add(first, { ...delta, series: all.map(({ shared }) => shared.definition) });
+    this.#deltas.add(first, {
+      ...inAttempt(delta, this.#ports.attempt),
+      series: all.map(({ shared }) => shared.definition),
+    });
     if (delta.histogram === undefined) this.accepted += all.length;
     else this.#countHistogram(bucketCount(delta.histogram));
   }

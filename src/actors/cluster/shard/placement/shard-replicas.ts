@@ -62,7 +62,14 @@ export interface ShardReplicasPorts {
   readonly claimOf: (shard: ShardId) => ShardLead | null;
 }
 
-const NOTHING: ShardCounters = { rowsApplied: 0, samplesApplied: 0, duplicates: 0, conflicts: 0, refusedSamples: 0 };
+const NOTHING: ShardCounters = {
+  rowsApplied: 0,
+  samplesApplied: 0,
+  duplicates: 0,
+  conflicts: 0,
+  refusedSamples: 0,
+  repeatedDeltas: 0,
+};
 
 export function createShardReplicas(ports: ShardReplicasPorts): ShardReplicas {
   const { self, clock, layouts, log, snapshots } = ports;
@@ -174,5 +181,6 @@ function sum(a: ShardCounters, b: ShardCounters): ShardCounters {
     duplicates: a.duplicates + b.duplicates,
     conflicts: a.conflicts + b.conflicts,
     refusedSamples: a.refusedSamples + b.refusedSamples,
+    repeatedDeltas: a.repeatedDeltas + b.repeatedDeltas,
   };
 }

@@ -7,6 +7,7 @@ import type { HostRecord, HostRows, SampleRecord, Schema } from '../../../../cor
 import { labelBytes, seriesBytes } from '../../../../core/data/model/series-codec.ts';
 import type { Delta } from '../../../../core/data/protocols/otlp-deltas.ts';
 import type { Sent } from '../../../../core/data/protocols/otlp-sender.ts';
+import { deltaMetricOf } from '../../../../core/data/series/delta-metrics.ts';
 import { type Clock, timeRange } from '../../../../streams/time/clock.ts';
 import { kindAfter } from '../hosts/host-kind.ts';
 import { createHostRecords, type HostRecords, type HostUpdate } from '../hosts/host-records.ts';
@@ -16,15 +17,15 @@ import type { SchemaTable } from '../schema-table.ts';
 import { sampleRecordBytes } from '../rows-codec.ts';
 import { Senders } from '../senders/senders.ts';
 import { ShortRuns } from '../senders/short-runs.ts';
-import { DeltaTotals } from '../series/delta-totals.ts';
-import { SampleFilter, type SampleFilterPorts } from '../series/sample-filter.ts';
+import { DeltaTotals, type DeltaTotalsPorts } from '../series/delta-totals.ts';
+import { SampleFilter } from '../series/sample-filter.ts';
 import { EntryDraft } from '../shard-entry.ts';
 import type { WritableWindow } from '../window/hot-window.ts';
 import type { PendingEntry } from './pending-entries.ts';
 import type { HostNames } from '../../../../core/features/names/host-names.ts';
 import type { LeaderProposal, QueuedProposal } from './proposal-queue.ts';
 
-export interface EntryFillerPorts extends Omit<SampleFilterPorts, 'isLogged'> {
+export interface EntryFillerPorts extends DeltaTotalsPorts {
   readonly window: WritableWindow;
   readonly schemas: SchemaTable;
   readonly hosts: ReadonlyMap<HostId, HostRecord>;
@@ -50,8 +51,8 @@ const ENTRY_BYTES = limits.raft.entryBytesMax - 16 * 1024;
 const HOST_BYTES = 64;
 
 export class EntryFiller {
-  /** These three are described at `ShardCounters` in shard.ts. */
-  readonly counters = { duplicates: 0, conflicts: 0, refusedSamples: 0 };
+  /** These are described at `ShardCounters` in shard.ts. */
+  readonly counters = { duplicates: 0, conflicts: 0, refusedSamples: 0, repeatedDeltas: 0 };
   readonly totals: DeltaTotals;
   readonly #ports: EntryFillerPorts;
   /** True if an entry can use the schema without its series. */
@@ -107,14 +108,35 @@ export class EntryFiller {
     return added;
   }
 
-  /** @param waitsFor gets the entries that the delta depends on. */
-  addDelta(delta: Delta, entry: PendingEntry, draft: EntryDraft, waitsFor: Set<PendingEntry>): RefusedSamples | null {
-    const { record, refused = null } = this.totals.add(this.#senders.placeDelta(delta));
-    if (record !== undefined) this.#addRecord(record, entry, draft, { waitsFor, refused });
-    else if (refused === null) this.counters.duplicates++;
-    else if (refused.isLate !== true) this.counters.refusedSamples++;
-    if (record !== undefined) this.#endRuns(record, entry, draft);
-    return refused && { ...refused, histograms: Number(delta.histogram !== undefined) };
+  /** The delta with the labels that keep its resource apart from others. */
+  placeDelta(delta: Delta): Delta {
+    return this.#senders.placeDelta(delta);
+  }
+
+  /**
+   * @param deltas of the same series, in order of time. @param waitsFor gets the entries that they depend on.
+   * @returns an item for each of the first deltas, which is null unless it is refused. The others are left for a later entry.
+   */
+  addDeltas(
+    deltas: readonly Delta[],
+    entry: PendingEntry,
+    draft: EntryDraft,
+    waitsFor: Set<PendingEntry>,
+  ): (RefusedSamples | null)[] {
+    const { record, outcomes } = this.totals.add(deltas);
+    const { series, histogram } = deltas[0] as Delta;
+    if (record !== undefined) {
+      this.#addRecord(record, entry, draft, { waitsFor, refused: null });
+      this.#endRuns(record, entry, draft);
+      for (const metric of this.#ports.hasFormat('release-0.8') ? series.map(deltaMetricOf) : [])
+        if (!this.#ports.series().deltaMetrics.has(metric)) draft.addDeltaMetric(metric);
+    }
+    return outcomes.map((outcome) => {
+      if (outcome === 'repeat') this.counters.repeatedDeltas++;
+      if (typeof outcome === 'string') return null;
+      if (outcome.isLate !== true) this.counters.refusedSamples++;
+      return { ...outcome, histograms: Number(histogram !== undefined) };
+    });
   }
 
   /** Forgets what the entry has, because its outcome is known. */

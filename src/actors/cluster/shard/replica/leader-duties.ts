@@ -21,7 +21,7 @@ import { createJobWatcher } from '../hosts/watch-jobs.ts';
 import { createProposer, type Proposer } from '../proposer.ts';
 import type { SchemaCache } from '../schemas.ts';
 import type { SeriesLimits } from '../series/series-limits.ts';
-import type { Shard, ShardCounters } from '../shard.ts';
+import type { Shard } from '../shard.ts';
 import type { Tick } from '../tick.ts';
 import type { Filing } from './filing.ts';
 import type { ShardState } from './shard-state.ts';
@@ -35,7 +35,7 @@ interface LeaderDuties extends Pick<Shard, 'propose' | 'markTime' | 'forget'> {
   samplesApplied(entry: AppliedEntry): void;
   /** Called when the records of these hosts were removed. */
   hostsDropped(hosts: readonly HostId[]): void;
-  counters(): Pick<ShardCounters, 'duplicates' | 'conflicts' | 'refusedSamples'>;
+  counters(): Proposer['counters'];
   stop(): void;
 }
 
@@ -128,10 +128,7 @@ export function createLeaderDuties(
       if (isServing && host !== undefined) announce({ host, isRepeated: true });
     },
     forget: createForget(ports, raft, state.hosts, hostStates, proposer),
-    counters() {
-      const { duplicates, conflicts, refusedSamples } = proposer;
-      return { duplicates, conflicts, refusedSamples };
-    },
+    counters: () => proposer.counters,
     stop() {
       following.unsubscribe();
       hostStates.stop();

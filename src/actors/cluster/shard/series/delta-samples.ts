@@ -1,112 +1,120 @@
-// The cumulative samples that one delta of OTLP becomes:
+// The cumulative samples that deltas of OTLP become. One pass adds many deltas, and writes each total once:
 //
-//   at its start   the total so far, if the series is new or has paused. So `increase` counts all of the delta
-//   at its time    the total with the delta
-//   after it       each stored total again, with the delta
+//   at the start of each   the total so far, if the series is new or has paused. So `increase` counts all of the delta
+//   at its time            the total with the delta
+//   after it               each stored total again, with the deltas before it, up to the next restart
+//
+// A restart is a zero between two totals. The later ones count from there, so their growth stays the same, and no late delta raises them.
 import type { Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
-import { addHistograms, emptyHistogram } from '../../../../core/data/histograms/arithmetic.ts';
-import { type NativeHistogram, withBucketsAtMost } from '../../../../core/data/histograms/native-histogram.ts';
-import { COUNT_PART, definitionOfPart, PartJoiner, splitHistogram } from '../../../../core/data/histograms/parts.ts';
-import type { SeriesDefinition } from '../../../../core/data/model/frame.ts';
-import { definitionBytes } from '../../../../core/data/model/series-codec.ts';
-import { partsMaxOf } from '../../../../core/data/protocols/series-blocks.ts';
-import { STALE } from '../../../../core/data/series/sample-record.ts';
-import { RecentSamples } from './recent-samples.ts';
-import type { StoredSeries } from './series-store.ts';
+import type { Delta } from '../../../../core/data/protocols/otlp-deltas.ts';
+import { isCountStart } from '../../../../core/data/series/sample-record.ts';
+import type { RecentSamples } from './recent-samples.ts';
+import type { Line, NewSample, StoredTotals } from './stored-totals.ts';
 
-/** A series that a delta changes. */
-export interface Column {
-  readonly definition: SeriesDefinition;
-  /** Missing if it is new. */
-  readonly stored?: StoredSeries;
-  readonly recent: RecentSamples;
-}
-
-export type NewSample = readonly [column: Column, timeMs: Millis, value: number];
-
-interface Span {
+/** A delta with the times that it gets. */
+export interface Placed {
+  readonly delta: Delta;
   readonly startMs: Millis;
   readonly timeMs: Millis;
 }
 
-const { pauseMs, bucketsMax, raisedSamplesMax } = limits.deltas;
-/** The shape, the count, the sum and the bucket around zero. */
-const OTHER_PARTS = 4;
+const { pauseMs, recordSamplesMax, restartEvery } = limits.deltas;
 
-const hasPaused = ({ times }: RecentSamples, { startMs }: Span, position: number): boolean =>
-  startMs - (times[position - 1] ?? Number.NEGATIVE_INFINITY) > pauseMs;
+/** The zero with which a series begins is no restart. A delta before it raises it. */
+export const isRestart = (main: RecentSamples, position: number): boolean =>
+  position > 0 && isCountStart(main.valueIn(position));
 
-/** @param values one for each column. @returns null if it would change too many samples. */
-export function samplesOfNumbers(
-  columns: readonly Column[],
-  values: readonly number[],
-  span: Span,
-): NewSample[] | null {
-  const { startMs, timeMs } = span;
-  const samples: NewSample[] = [];
-  for (const [position, column] of columns.entries()) {
-    const { recent } = column;
-    const added = values[position] ?? 0;
-    const before = recent.valueBefore(timeMs);
-    if (hasPaused(recent, span, recent.positionOf(timeMs))) samples.push([column, startMs, before]);
-    samples.push([column, timeMs, before + added]);
-    for (let at = recent.positionOf(timeMs + 1); added !== 0 && at < recent.times.length; at++)
-      samples.push([column, recent.times[at] ?? 0, (recent.values[at] ?? 0) + added]);
-    if (samples.length > raisedSamplesMax) return null;
-  }
-  return samples;
-}
+/** A bucket has missed the restart if the histogram had other bounds then. */
+const endOf = ({ recent }: Line<unknown>, restartMs: Millis): Millis =>
+  Number.isFinite(restartMs) && recent.valueAt(restartMs) === 0 ? restartMs : Number.POSITIVE_INFINITY;
 
 /**
- * @param parts all that the histograms of the series have in memory, by their names.
- * @returns null if it would change too many samples, or a total around a late delta is not whole.
+ * @param placed in order of time, and all before `restartMs`, which is infinite if no restart follows.
+ * @returns null if they are too many for a record, or a total around a late delta is not whole.
  */
-export function samplesOfHistogram(
-  whole: SeriesDefinition,
-  parts: ReadonlyMap<string, Column>,
-  added: NativeHistogram,
-  span: Span,
+export function samplesOfDeltas(
+  totals: StoredTotals,
+  placed: readonly Placed[],
+  restartMs: Millis,
 ): NewSample[] | null {
-  const { startMs, timeMs } = span;
-  const stored = [...parts.values()];
-  const joiner = new PartJoiner([...parts.keys()]);
-  const totalAt = (time: Millis) => joiner.join((position) => stored[position]?.recent.valueAt(time));
-  const counts = parts.get(COUNT_PART)?.recent ?? new RecentSamples();
-  const position = counts.positionOf(timeMs);
-  const beforeMs = counts.times[position - 1] ?? Number.NEGATIVE_INFINITY;
-  const columns = new Map(parts);
   const samples: NewSample[] = [];
+  return totals.lines().every((line) => addDeltas(line, placed, endOf(line, restartMs), samples)) ? samples : null;
+}
 
-  /** The parts of a histogram that it replaces would mix with its own, so they end. */
-  function put(time: Millis, total: NativeHistogram): void {
-    const { names, values } = splitHistogram(withFewerBuckets(total, whole));
-    names.forEach((name, at) => {
-      const column = columns.get(name) ?? { definition: definitionOfPart(whole, name), recent: new RecentSamples() };
-      columns.set(name, column);
-      samples.push([column, time, values[at] ?? 0]);
-    });
-    const kept = new Set(names);
-    for (const [name, column] of parts)
-      if (!kept.has(name) && column.recent.valueAt(time) !== undefined) samples.push([column, time, STALE]);
-  }
-
-  const before = totalAt(beforeMs);
+function addDeltas<Total>(line: Line<Total>, placed: readonly Placed[], endMs: Millis, samples: NewSample[]): boolean {
+  const { recent } = line;
+  const first = placed[0] as Placed;
+  let position = recent.positionOf(first.timeMs);
+  let lastMs = recent.timeOf(position - 1);
+  const before = line.totalIn(position - 1);
   // Without the total before it, a late delta would look like a reset.
-  if (before === null && position > 0 && position < counts.times.length) return null;
-  const total = before && addHistograms(before, added);
-  // The newest histogram comes first. Its parts give the order of the schema, which then stays the same from one delta to the next.
-  for (const time of counts.times.slice(counts.positionOf(timeMs + 1)).reverse()) {
-    const later = totalAt(time);
-    const raised = later && addHistograms(later, added);
-    if (raised === null || samples.length > raisedSamplesMax) return null;
-    put(time, raised);
+  if (before === null && position > 0 && Number.isFinite(recent.timeOf(position))) return false;
+  const zero = line.zero(line.growthOf(first.delta));
+  // This is a plain 0, so that no sum with it looks like a restart.
+  let added = line.add(zero, zero, -1);
+  let stored = before ?? zero;
+  // Another order of the terms could round a total below the one before it, which is a reset.
+  const total = () => line.add(stored, added, 1);
+
+  function raiseBefore(beforeMs: Millis): boolean {
+    for (; recent.timeOf(position) < beforeMs && samples.length <= recordSamplesMax; position++) {
+      const later = line.totalIn(position);
+      if (later === null) return false;
+      stored = later;
+      lastMs = recent.timeOf(position);
+      line.write(samples, lastMs, total());
+    }
+    return samples.length <= recordSamplesMax;
   }
-  put(timeMs, total ?? added);
-  if (hasPaused(counts, span, position)) put(startMs, (total && before) ?? emptyHistogram(added));
+
+  for (const { delta, startMs, timeMs } of placed) {
+    if (!raiseBefore(timeMs)) return false;
+    if (startMs - lastMs > pauseMs) line.write(samples, startMs, Number.isFinite(lastMs) ? total() : zero);
+    added = line.add(added, line.growthOf(delta), 1);
+    lastMs = timeMs;
+    line.write(samples, timeMs, total());
+    if (recent.timeOf(position) === timeMs) position++;
+  }
+  return raiseBefore(endMs);
+}
+
+/** The times for restarts among the totals at these positions, so that at most `most` of the last ones change. Each needs a free millisecond. */
+export function restartTimes(main: RecentSamples, from: number, to: number, most: number): Millis[] {
+  const times: Millis[] = [];
+  for (let at = Math.max(from + Math.min(restartEvery, most), to - most); at < to; at++) {
+    const timeMs = main.timeOf(at - 1) + 1;
+    if (timeMs === main.timeOf(at)) continue;
+    times.push(timeMs);
+    at += restartEvery - 1;
+  }
+  return times;
+}
+
+/** @param restartMs the next restart that is stored. @returns null like `samplesOfDeltas`. */
+export function samplesOfRestarts(
+  totals: StoredTotals,
+  times: readonly Millis[],
+  restartMs: Millis,
+): NewSample[] | null {
+  const samples: NewSample[] = [];
+  for (const line of totals.lines())
+    for (const [at, timeMs] of line.recent.stored === undefined ? [] : times.entries())
+      if (!restart(line, timeMs, times[at + 1] ?? endOf(line, restartMs), samples)) return null;
   return samples;
 }
 
-/** An SDK gives a delta with few values the finest scale. Their total would soon have thousands of buckets, and each is a series. */
-const withFewerBuckets = (histogram: NativeHistogram, whole: SeriesDefinition): NativeHistogram =>
-  withBucketsAtMost(histogram, Math.min(bucketsMax, partsMaxOf(definitionBytes(whole)) - OTHER_PARTS));
+function restart<Total>(line: Line<Total>, timeMs: Millis, endMs: Millis, samples: NewSample[]): boolean {
+  const { recent } = line;
+  const from = recent.positionOf(timeMs);
+  if (from === 0) return true;
+  const base = line.totalIn(from - 1);
+  if (base === null) return false;
+  line.write(samples, timeMs, line.zero(base));
+  for (let at = from; recent.timeOf(at) < endMs; at++) {
+    const total = line.totalIn(at);
+    if (total === null || samples.length > recordSamplesMax) return false;
+    line.write(samples, recent.timeOf(at), line.add(total, base, -1));
+  }
+  return true;
+}

@@ -1,134 +1,173 @@
 // Runs on the leader of a shard: adds the deltas of OTLP to the totals in the store (docs/decisions/0024-the-leader-adds-up-deltas.md).
 //
-//   delta ─▶ its millisecond, or the next free one ─▶ cumulative samples (delta-samples.ts) ─▶ one record
+//   deltas of one series ─▶ their milliseconds (delta-times.ts) ─▶ cumulative samples (delta-samples.ts) ─▶ one record
 //
 // Invariants
-//   1. Each delta has a millisecond of its own. So the growth of a series at that time is the delta, and any leader can recognize a repeat.
-//   2. All samples of a delta are in one record, so they are stored together or not at all.
-//   3. When an entry begins, the store has all earlier totals. proposing/delta-proposer.ts sees to that.
+//   1. All samples that a delta changes are in one record, so they are stored together or not at all.
+//   2. The store has all earlier totals: an entry changes a series only once, and proposing/delta-proposer.ts waits for the entry before.
+//   3. On average, a delta of a counter raises a limited number of totals. If late ones raise more, the series gets restarts first.
 import { cached } from '../../../../core/base/cached.ts';
 import type { HostId, Millis } from '../../../../core/base/ids.ts';
 import { instanceName } from '../../../../core/base/instances.ts';
 import { limits } from '../../../../core/base/limits.ts';
-import { COUNT_PART, SUM_PART } from '../../../../core/data/histograms/parts.ts';
-import type { SampleRecord, SeriesDefinition } from '../../../../core/data/model/frame.ts';
+import type { SampleRecord } from '../../../../core/data/model/frame.ts';
 import { seriesBytes } from '../../../../core/data/model/series-codec.ts';
 import type { Delta } from '../../../../core/data/protocols/otlp-deltas.ts';
+import type { Feature } from '../../../../core/features/control/features.ts';
 import type { RefusedSamples } from '../row-proposal.ts';
 import { sampleRecordBytes } from '../rows-codec.ts';
-import { type Column, type NewSample, samplesOfHistogram, samplesOfNumbers } from './delta-samples.ts';
-import { RecentSamples } from './recent-samples.ts';
+import { isRestart, type Placed, restartTimes, samplesOfDeltas, samplesOfRestarts } from './delta-samples.ts';
+import { DeltaTimes } from './delta-times.ts';
+import type { ReadSamples, RecentSamples } from './recent-samples.ts';
 import type { SampleFilterPorts } from './sample-filter.ts';
 import { limitOfMore, limitText } from './series-limits.ts';
 import type { StoredSeries } from './series-store.ts';
+import { type Column, type NewSample, type StoredTotals, storedTotals } from './stored-totals.ts';
 
-/** Both are missing if the delta is a repeat. */
-interface AddedDelta {
+export type DeltaOutcome = 'added' | 'repeat' | RefusedSamples;
+
+export interface AddedDeltas {
+  /** One for each of the first deltas. The others are left for a later call. */
+  readonly outcomes: readonly DeltaOutcome[];
   readonly record?: SampleRecord;
-  readonly refused?: RefusedSamples;
 }
 
-/** The series whose growth shows whether a time has this delta, and the growth of each by it. */
-interface Signs {
-  readonly columns: readonly Pick<Column, 'stored' | 'recent'>[];
-  readonly values: readonly number[];
+export interface DeltaTotalsPorts extends Omit<SampleFilterPorts, 'isLogged'> {
+  /** True once the cluster has turned on this format. */
+  readonly hasFormat: (format: Feature) => boolean;
 }
 
-const { recordBytesMax, fingerprintsMax, fingerprintMs } = limits.deltas;
-/** A total is rounded when its delta is added, and again with each delta that comes late. */
-const ROUNDING = 2 ** -44;
-/** Looking at a series takes as long as reading about this many samples. */
-const SERIES_SAMPLES = 20;
+/** What this leader remembers of a series. */
+interface Memory {
+  /** Those of the deltas that it has added lately, by their time. */
+  readonly fingerprints: Map<Millis, number>;
+  /** The samples that late deltas have raised, less `restartEvery` totals for each delta since. */
+  raised: number;
+}
+
+const { recordBytesMax, recordSamplesMax, raisedSamplesMax, restartEvery, samplesAtOnce } = limits.deltas;
+const { fingerprintsMax, fingerprintMs } = limits.deltas;
+/** Looking at a series or a delta takes as long as reading about this many samples. */
+const LOOK_SAMPLES = 20;
+const TOO_MANY = 'too many later samples would change, or those around it have left memory';
 
 export class DeltaTotals {
   /** The work for the present entry, in samples. */
   work = 0;
-  readonly #ports: Omit<SampleFilterPorts, 'isLogged'>;
-  readonly #recent = new Map<StoredSeries, RecentSamples>();
-  /** The fingerprints of the deltas that this leader has added lately, by their first series and their time. */
-  #fingerprints = new WeakMap<StoredSeries, Map<Millis, number>>();
+  readonly #ports: DeltaTotalsPorts;
+  readonly #inEntry = new Set<StoredSeries | undefined>();
+  #memories = new WeakMap<StoredSeries, Memory>();
 
-  constructor(ports: Omit<SampleFilterPorts, 'isLogged'>) {
+  readonly #read: ReadSamples = (series, startMs, endMs) => {
+    const found = this.#ports.series().samples(series, startMs, endMs);
+    this.work += LOOK_SAMPLES + found.times.length;
+    return found;
+  };
+
+  constructor(ports: DeltaTotalsPorts) {
     this.#ports = ports;
   }
 
-  /** Returns what the present entry must get. The next deltas of that entry build on it. */
-  add(delta: Delta): AddedDelta {
-    const { host, series, values, histogram } = delta;
-    const store = this.#ports.series();
-    const whole = series[0] as SeriesDefinition;
-    const columns = histogram ? [] : series.map((one) => this.#columnOf(one, store.find(host, one), delta));
-    const parts = new Map<string, Column>();
-    for (const [name, part] of histogram ? store.partsOf(host, whole) : [])
-      parts.set(name, this.#columnOf(part.indexed.definition, part, delta));
-    const totals = [COUNT_PART, SUM_PART].map((name) => parts.get(name) ?? { recent: new RecentSamples() });
-    const signs = histogram ? { columns: totals, values: [histogram.count, histogram.sum] } : { columns, values };
-    const floor = store.hosts.get(host)?.floor ?? store.floor ?? Number.NEGATIVE_INFINITY;
-    const timeMs = this.#timeFor(delta, signs, floor);
-    if (timeMs === 'repeat') return {};
-    if (timeMs === 'unknown') return refusal(delta, 'the totals of its time have left memory');
-    // A sample at its start must not replace one in the files.
-    const span = { startMs: Math.min(timeMs - 1, Math.max(delta.startMs, floor + 1)), timeMs };
-    const samples = histogram
-      ? samplesOfHistogram(whole, parts, histogram, span)
-      : samplesOfNumbers(columns, values, span);
-    const added = samples && this.#take(host, samples);
-    if (added === null)
-      return refusal(delta, 'too many later samples would change, or those around it have left memory');
-    if (added.record !== undefined) this.#remember(delta, timeMs);
-    return added;
+  /** Returns what the present entry must get; nothing if it has their series already. @param deltas of the same series, in order of time. */
+  add(deltas: readonly Delta[]): AddedDeltas {
+    const first = deltas[0] as Delta;
+    const totals = storedTotals(this.#ports.series(), this.#read, first, first.timeMs);
+    if (totals.signs.some(({ stored }) => this.#inEntry.has(stored))) return { outcomes: [] };
+    for (let most = Number.POSITIVE_INFINITY; ; ) {
+      const added = this.#addAtMost(deltas, totals, most);
+      if (typeof added !== 'number') return added;
+      most = Math.floor(added / 2);
+    }
   }
 
   /** Call it when an entry is complete. */
   endEntry(): void {
-    this.#recent.clear();
+    this.#inEntry.clear();
     this.work = 0;
   }
 
   /** Another leader may have used the times that this one remembers. */
   leadershipChanged(): void {
-    this.#fingerprints = new WeakMap();
+    this.#memories = new WeakMap();
   }
 
-  #columnOf(definition: SeriesDefinition, stored: StoredSeries | undefined, { timeMs }: Delta): Column {
-    this.work += SERIES_SAMPLES;
-    if (stored === undefined) return { definition, recent: new RecentSamples() };
-    const recent = cached(this.#recent, stored, () => new RecentSamples());
-    this.work += recent.reach(this.#ports.series(), stored, timeMs);
-    return { definition, stored, recent };
-  }
-
-  /** The first millisecond from the delta's own in which its series have not grown. */
-  #timeFor(delta: Delta, { columns, values }: Signs, floor: Millis): Millis | 'repeat' | 'unknown' {
-    const first = columns[0]?.stored;
-    const fingerprints = first && this.#fingerprints.get(first);
-    // A series begins with a zero. If its first sample in memory is another one, the total before that is not known.
-    const isCut = columns.some(({ recent }) => (recent.times[0] ?? 0) >= delta.timeMs && recent.values[0] !== 0);
-    const isNewest = columns.every(({ recent }) => (recent.times.at(-1) ?? delta.timeMs) < delta.timeMs);
-    const isUnknown = isCut || (!isNewest && delta.timeMs <= floor + 1);
-    for (let time = delta.timeMs; ; time++, this.work += columns.length) {
-      const isFree = columns.every(
-        ({ recent }) => (recent.valueAt(time) ?? recent.valueBefore(time)) === recent.valueBefore(time),
-      );
-      if (isFree) return isUnknown ? 'unknown' : time;
-      const known = fingerprints?.get(time);
-      const isSame = () => columns.every(({ recent }, at) => hasGrownBy(recent, time, values[at] ?? 0));
-      if (known === undefined ? isSame() : known === delta.fingerprint) return 'repeat';
+  /** @returns the number of new deltas, if they are several and cannot be added together. */
+  #addAtMost(deltas: readonly Delta[], totals: StoredTotals, most: number): AddedDeltas | number {
+    const store = this.#ports.series();
+    const { host } = deltas[0] as Delta;
+    const { main, width } = totals;
+    const memory = main.recent.stored && this.#memories.get(main.recent.stored);
+    const floor = store.hosts.get(host)?.floor ?? store.floor ?? Number.NEGATIVE_INFINITY;
+    const times = new DeltaTimes(totals, memory?.fingerprints, floor);
+    const { placed } = times;
+    const outcomes: DeltaOutcome[] = [];
+    const workMax = this.work + 4 * samplesAtOnce;
+    /** The totals that the first new delta raises, as positions. */
+    let from = 0;
+    let to = 0;
+    for (const delta of deltas) {
+      const { timeMs, isRepeat } = times.find(delta);
+      this.work += LOOK_SAMPLES + (1 + timeMs - delta.timeMs) * totals.signs.length;
+      if (isRepeat) outcomes.push('repeat');
+      else if (!times.knowsTotalAt(delta.timeMs))
+        outcomes.push(tooLate(delta, 'the totals of its time have left memory'));
+      else {
+        if (placed.length === 0) {
+          from = main.recent.positionOf(timeMs + 1);
+          to = nextRestart(main.recent, Math.max(from, to));
+          const isCostly = (to - from) * width > raisedSamplesMax;
+          const hasCostMuch = (memory?.raised ?? 0) > raisedSamplesMax && to - from > 2 * restartEvery;
+          const record = isCostly || hasCostMuch ? this.#restart(delta, totals, from, to) : null;
+          if (record !== null) return { outcomes, record };
+          if (isCostly) {
+            outcomes.push(tooLate(delta, TOO_MANY));
+            continue;
+          }
+        } else if (timeMs >= main.recent.timeOf(to)) break;
+        times.take(delta, timeMs);
+        outcomes.push('added');
+        if (placed.length >= most || (to - from + 2 * (placed.length + 1)) * width > recordSamplesMax) break;
+      }
+      if (this.work >= workMax) break;
     }
+    if (placed.length === 0) return { outcomes };
+    const samples = samplesOfDeltas(totals, placed, main.recent.timeOf(to));
+    if (samples?.length === 0) return { outcomes };
+    const record = samples && this.#recordOf(host, samples);
+    if (record === null && placed.length > 1) return placed.length;
+    if (record !== null && 'host' in record) {
+      this.#remember(store.find(host, main.definition), placed, (to - from - restartEvery * placed.length) * width);
+      return { outcomes, record };
+    }
+    const refused = record ?? tooLate((placed[0] as Placed).delta, TOO_MANY);
+    return { outcomes: outcomes.map((outcome) => (outcome === 'added' ? refused : outcome)) };
+  }
+
+  /** Puts restarts among the totals at these positions, or among as many of the last ones as fit into a record. Null if it cannot. */
+  #restart(delta: Delta, { main, width }: StoredTotals, from: number, to: number): SampleRecord | null {
+    // Nobody takes the fall of a gauge for a reset, and a broker of 0.7.0 would raise the totals beyond a restart.
+    if (main.definition.kind !== 'counter' || !this.#ports.hasFormat('release-0.8')) return null;
+    const times = restartTimes(main.recent, from, to, Math.floor(raisedSamplesMax / width));
+    if (times[0] === undefined) return null;
+    const totals = storedTotals(this.#ports.series(), this.#read, delta, times[0]);
+    const samples = samplesOfRestarts(totals, times, main.recent.timeOf(to));
+    const record = samples && this.#recordOf(delta.host, samples);
+    return record !== null && 'host' in record ? record : null;
   }
 
   /** Null if the samples are too large for an entry. */
-  #take(host: HostId, samples: NewSample[]): AddedDelta | null {
+  #recordOf(host: HostId, samples: NewSample[]): SampleRecord | RefusedSamples | null {
     const store = this.#ports.series();
     const seriesLimits = this.#ports.seriesLimits();
+    this.work += samples.length;
+    // The newest total gives the order of the schema, which then stays the same from one record to the next.
+    samples.sort((a, b) => b[1] - a[1]);
     const positions = new Map<Column, number>();
     for (const [column] of samples) if (!positions.has(column)) positions.set(column, positions.size);
     const columns = [...positions.keys()];
-    const inactive = columns.filter(({ stored }) => stored?.isActive !== true).length;
+    const inactive = columns.filter(({ recent }) => recent.stored?.isActive !== true).length;
     const reached = limitOfMore(store.useOf(host), inactive, seriesLimits);
-    if (reached !== null)
-      return { refused: { samples: 1, message: limitText(reached, seriesLimits, host, this.#ports.self) } };
-    this.work += samples.length;
+    if (reached !== null) return { samples: 1, message: limitText(reached, seriesLimits, host, this.#ports.self) };
     samples.sort((a, b) => a[1] - b[1]);
     const hasOneTime = samples[0]?.[1] === samples.at(-1)?.[1];
     const record = {
@@ -140,35 +179,37 @@ export class DeltaTotals {
     };
     if (sampleRecordBytes(record) + seriesBytes(record.schema.series) > recordBytesMax) return null;
     const seriesAt = store.bind(host, record.schema);
-    for (const [column, time, value] of samples) {
-      const series = seriesAt(positions.get(column) ?? 0);
-      store.noteProposed(series, time);
-      cached(this.#recent, series, () => column.recent).set(time, value);
-    }
-    return { record };
+    for (const [column, time] of samples) store.noteProposed(seriesAt(positions.get(column) ?? 0), time);
+    for (const position of positions.values()) this.#inEntry.add(seriesAt(position));
+    return record;
   }
 
-  #remember({ host, series, histogram, fingerprint }: Delta, timeMs: Millis): void {
-    const store = this.#ports.series();
-    const whole = series[0] as SeriesDefinition;
-    const first = histogram ? store.partsOf(host, whole).get(COUNT_PART) : store.find(host, whole);
-    if (first === undefined) return;
-    const known = cached(this.#fingerprints, first, () => new Map<Millis, number>()).set(timeMs, fingerprint);
-    for (const time of known.keys()) {
-      if (known.size <= fingerprintsMax && time >= timeMs - fingerprintMs) break;
-      known.delete(time);
+  #remember(main: StoredSeries | undefined, placed: readonly Placed[], raised: number): void {
+    if (main === undefined) return;
+    const memory = cached(this.#memories, main, () => ({ fingerprints: new Map(), raised: 0 }));
+    const { fingerprints } = memory;
+    memory.raised = Math.max(0, memory.raised + raised);
+    for (const { delta, timeMs } of placed) fingerprints.set(timeMs, delta.fingerprint);
+    const oldestMs = (placed.at(-1) as Placed).timeMs - fingerprintMs;
+    for (const time of fingerprints.keys()) {
+      if (fingerprints.size <= fingerprintsMax && time >= oldestMs) break;
+      fingerprints.delete(time);
     }
   }
 }
 
-function hasGrownBy(recent: RecentSamples, timeMs: Millis, growth: number): boolean {
-  const before = recent.valueBefore(timeMs);
-  const total = recent.valueAt(timeMs) ?? Number.NaN;
-  return Math.abs(before + growth - total) <= ROUNDING * Math.max(Math.abs(before), Math.abs(total));
+/** The position of the first restart from this one on, or else that after the last total. */
+function nextRestart(main: RecentSamples, from: number): number {
+  let position = from;
+  while (Number.isFinite(main.timeOf(position)) && !isRestart(main, position)) position++;
+  return position;
 }
 
-function refusal({ host, series, timeMs }: Delta, why: string): AddedDelta {
+function tooLate({ host, series, timeMs }: Delta, why: string): RefusedSamples {
   const what = `a delta of ${series[0]?.metric} of ${JSON.stringify(instanceName(host))} with the timestamp ${timeMs}`;
-  const message = `${what} comes too late: ${why}. Send deltas sooner, or send cumulative values`;
-  return { refused: { samples: 1, message, isLate: true } };
+  return {
+    samples: 1,
+    message: `${what} comes too late: ${why}. Send deltas sooner, or send cumulative values`,
+    isLate: true,
+  };
 }

@@ -36,8 +36,10 @@ export function encodeSeries(
   written: (samples: number) => void = () => {},
 ): Iterable<Uint8Array> {
   const hosts = [...store.hosts.values()];
-  return hosts.length === 0 && store.floor === null ? [] : chunksOf(store, hosts, fromMs, chunkBytes, written);
+  return hosts.length === 0 && !hasLastFields(store) ? [] : chunksOf(store, hosts, fromMs, chunkBytes, written);
 }
+
+const hasLastFields = ({ floor, deltaMetrics }: SeriesStore): boolean => floor !== null || deltaMetrics.size > 0;
 
 function* chunksOf(
   store: SeriesStore,
@@ -117,7 +119,8 @@ function* chunksOf(
     if (isFull()) yield takeChunk();
   }
   if (store.floor !== null) state.leftThroughMs = store.floor;
-  if (state.hosts.length > 0 || store.floor !== null) yield takeChunk();
+  state.deltaMetrics = [...store.deltaMetrics.keys()];
+  if (state.hosts.length > 0 || hasLastFields(store)) yield takeChunk();
   written(allSamples);
 }
 
@@ -144,6 +147,7 @@ export function createSeriesDecoder(store: SeriesStore): (chunk: Uint8Array) => 
       if (newestMs) host.newest = Math.max(host.newest, newestMs);
       if (hasLeft === true) raiseFloor(host, floorMs ?? 0);
     }
+    for (const metric of state.deltaMetrics) store.deltaMetrics.set(metric, true);
     if (state.leftThroughMs > 0) store.floor = state.leftThroughMs;
   };
 }

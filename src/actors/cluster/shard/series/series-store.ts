@@ -4,6 +4,7 @@
 //                     ▲──────────────a sample──────────────────┘
 //
 // Each replica decides by itself when series end and leave memory. That changes where a query finds samples, but not which it finds.
+import { BoundedMap } from '../../../../core/base/bounded-map.ts';
 import { cached } from '../../../../core/base/cached.ts';
 import { partOf, withoutPart } from '../../../../core/data/histograms/parts.ts';
 import { unpack } from '../../../../core/data/model/series-codec.ts';
@@ -68,6 +69,7 @@ export class SeriesHost {
 export class SeriesStore implements RecordStore {
   readonly index = new SeriesIndex<StoredSeries>();
   floor: Millis | null = null;
+  readonly deltaMetrics = new BoundedMap<number, true>(limits.deltas.metricsMax);
   readonly #hosts = new Map<HostId, SeriesHost>();
   readonly #memory: SeriesMemory;
   /** This store's share of the memory's `otherBytes`. */

@@ -141,7 +141,8 @@ class Reduction {
     const ofHost = this.#next.get(host);
     const next = ofHost?.get(seriesKey(filed));
     ofHost?.delete(seriesKey(filed));
-    return { host, hostLabels: this.#hosts.get(host)?.labels, definition: next?.definition ?? filed, next };
+    const { labels, deltaMetrics } = this.#hosts.get(host) ?? {};
+    return { host, hostLabels: labels, deltaMetrics, definition: next?.definition ?? filed, next };
   }
 
   plan(series: SeriesChunks, { samplesFromMs, hasAllRollups }: ShardBlocks): Planned {

@@ -134,6 +134,7 @@ const BrokerFigures = z.object({
   hosts: count,
   windowBytes: z.number(),
   refusedSamples: count.describe('Samples that this broker refused because of a limit on series.'),
+  repeatedDeltas: count.exactOptional().describe('Deltas of OTLP that this broker skipped as repeats.'),
   series: z
     .object({ active: count, activeMax: count, inMemory: count, bytes: z.number() })
     .describe('The series of other programs on this broker.'),
