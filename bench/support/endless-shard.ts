@@ -125,7 +125,7 @@ export function createEndlessShard(
     stampMs: 0,
     markTime() {},
     forget: unsupported,
-    counters: { rowsApplied: 0, samplesApplied: 0, duplicates: 0, conflicts: 0, refusedSamples: 0 },
+    counters: { rowsApplied: 0, samplesApplied: 0, duplicates: 0, conflicts: 0, refusedSamples: 0, repeatedDeltas: 0 },
     stop: () => {},
   };
 }

@@ -22,6 +22,7 @@ const BENCHES: Readonly<Record<string, string>> = {
   'ingest-history': 'the same while history files are written, merged and read',
   exporters: 'a fleet of node_exporters by remote write, and the queries of a dashboard',
   series: 'memory of one broker with 200,000 series of one target',
+  deltas: 'processor time and log for repeated and late deltas of OTLP',
   scrape: 'one agent that scrapes 300 targets with 1,000 series each',
   import: 'a day of node_exporters from Prometheus, beside live samples',
   query: 'queries, pages and a restart, with an hour of rows from 100 and 1,000 agents; needs Chromium',
@@ -115,7 +116,7 @@ const EXPORTER_FLAGS = {
   record: { value: 'S', help: 'exporters: time for which this machine is recorded for the month (default 300)' },
   port: {
     value: 'N',
-    help: 'exporters, series, import, many-series, query, backup: the first of the ports that it uses (default 19400)',
+    help: 'exporters, series, deltas, import, many-series, query, backup: the first of the ports that it uses (default 19400)',
   },
   churn: { value: 'PERCENT', help: 'exporters: series that get a new label every ten minutes (default 0)' },
 } satisfies Flags;
@@ -176,6 +177,7 @@ const OWN_FLAGS: Readonly<Record<string, Flags>> = {
   'ingest-history': CLUSTER_FLAGS,
   exporters: { hosts: CLUSTER_FLAGS.hosts, shards: CLUSTER_FLAGS.shards, ...EXPORTER_FLAGS, ...DAY_FLAGS },
   series: { port: EXPORTER_FLAGS.port, ...SERIES_FLAGS },
+  deltas: { port: EXPORTER_FLAGS.port },
   scrape: { hosts: CLUSTER_FLAGS.hosts, ...SCRAPE_FLAGS },
   import: {
     ...{ hosts: CLUSTER_FLAGS.hosts, shards: CLUSTER_FLAGS.shards, brokers: AGENT_FLAGS.brokers },

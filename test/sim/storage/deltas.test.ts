@@ -159,7 +159,10 @@ test('equal deltas that cover no interval all count, but a request that is sent 
   const caller = { forwarded: false, remoteAddress: '', signal: sender.signal };
   const applied = cluster.broker(leader).shards.get(0)?.counters.samplesApplied;
   const lost = cluster.broker(other).service.write(requestOf([line(9)]), caller);
-  await cluster.until('the leader has it', () => cluster.broker(leader).shards.get(0)?.counters.samplesApplied !== applied);
+  await cluster.until(
+    'the leader has it',
+    () => cluster.broker(leader).shards.get(0)?.counters.samplesApplied !== applied,
+  );
   sender.abort(new Error('the sender has waited long enough'));
   assert.is(await lost.catch(() => 'failed'), 'failed');
   await send(cluster, other, line(9));
@@ -209,6 +212,11 @@ test('an idle time is zero growth, in memory, in files and in rollups, and after
     const explicit = { name: 'size', histogram: { ...DELTA, dataPoints: [{ ...times, ...sizes }] } };
     await send(cluster, ONE, orders(startMs, timeMs, 6), explicit, exponential(startMs, timeMs, six));
   }
+  const run = { ...span(first - 20 * MINUTE, first - 20 * MINUTE + 3), asInt: 36 };
+  await send(cluster, ONE, {
+    name: 'script',
+    sum: { aggregationTemporality: 2, isMonotonic: true, dataPoints: [run] },
+  });
   async function rates(metric: string, fromMinute: number, toMinute: number, step = ''): Promise<number[]> {
     const start = first + fromMinute * MINUTE;
     const end = first + toMinute * MINUTE;
@@ -219,7 +227,7 @@ test('an idle time is zero growth, in memory, in files and in rollups, and after
     );
   }
   async function check(): Promise<void> {
-    for (const metric of ['orders_total', 'size_count', 'latency{__histogram__=count}'])
+    for (const metric of ['orders_total', 'script_total', 'size_count', 'latency{__histogram__=count}'])
       assert.equal(await rates(metric, -60, 0), [0.01], metric);
     assert.equal(await rates('orders_total', -30, 0, '5m'), [0.02, 0, 0.02, 0, 0.02, 0]);
     assert.equal(await rates('orders_total', -9.5, -1.5), [0.0125]);

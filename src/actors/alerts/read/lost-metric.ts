@@ -8,6 +8,7 @@ import type { Rule } from '../../../core/alerts/rules/rule.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { hostIdFrom } from '../../../core/base/instances.ts';
 import { limits } from '../../../core/base/limits.ts';
+import { jobName } from '../../../core/data/model/host-jobs.ts';
 import { createSourceStates } from './source-states.ts';
 import {
   type Grouped,
@@ -81,8 +82,10 @@ async function isLeftOut(ports: SourcePorts, { sources, lastMs, graceMs }: Absen
     return { instances, endMs: nowMs, spanMs, stepMs: Math.ceil(spanMs / 120) };
   });
   for (const source of sources) {
-    const witnesses = await states.witnessesOf(source.labels);
     const host = ports.list.hosts().get(hostIdFrom(source.labels['instance'] ?? ''));
+    // A sender of deltas leaves out a metric for as long as nothing happens.
+    if (host?.jobs.some((job) => job.hasDeltas === true && jobName(job) === source.labels['job'])) continue;
+    const witnesses = await states.witnessesOf(source.labels);
     // Samples of one report may differ a little in time.
     const overMs = lastMs + Math.max(graceMs, 1_000);
     const demand = { nowMs, rangeMs: graceMs, beganMs: lastMs, overMs, intervalMs: states.intervalOf(source) };

@@ -59,6 +59,9 @@ function isHostToBlame(members: readonly Member[], now: Millis): boolean {
   return members.every(isAway) || (isOneMachine && !host.jobs.some(isReporting));
 }
 
+const latestOf = (jobs: readonly HostJob[], leastMs: Millis): Millis =>
+  jobs.reduce((ms, { sinceMs }) => Math.max(ms, sinceMs), leastMs);
+
 /** @param stoppedMs the latest sample of the instances that have stopped, by job. It outlasts them, because removed ones soon leave the list. */
 export function jobsOf(hosts: readonly HostAnswer[], stoppedMs: Map<string, Millis>, now: Millis): Jobs {
   for (const [name, ms] of stoppedMs) if (now - ms > beginsWithinMs || ms > now) stoppedMs.delete(name);
@@ -87,9 +90,14 @@ export function jobsOf(hosts: readonly HostAnswer[], stoppedMs: Map<string, Mill
   const silent = new Map<string, SilentJob>();
   for (const [key, all] of stopped) {
     // An instance that fell silent earlier says nothing about a job that was removed later.
-    const lastMs = all.reduce((ms, { sinceMs }) => Math.max(ms, sinceMs), stoppedMs.get(key) ?? 0);
-    stoppedMs.set(key, lastMs);
-    const members = all.filter(({ state, sinceMs }) => state === 'silent' && sinceMs >= lastMs - togetherMs);
+    const steadyMs = latestOf(
+      all.filter(({ mayEnd }) => mayEnd !== true),
+      stoppedMs.get(key) ?? 0,
+    );
+    stoppedMs.set(key, steadyMs);
+    // A successor that has run only briefly has not replaced it.
+    const lastMs = now - steadyMs < beginsWithinMs ? latestOf(all, steadyMs) : steadyMs;
+    const members = all.filter(({ state, sinceMs }) => state === 'silent' && sinceMs >= steadyMs - togetherMs);
     if (members[0] === undefined || reporting.has(key)) continue;
     const name = jobName(members[0]);
     const others = [...(senders.get(name)?.values() ?? [])];

@@ -48,6 +48,9 @@ const isJustBack = ({ stateSince, firstSeen, jobs }: HostAnswer, now: Millis): b
   Math.abs(now - stateSince) < JOBS_LATE_MS &&
   jobs.some(({ isDown }) => isDown);
 
+const mayBeSilent = ({ kind, jobs }: HostAnswer): boolean =>
+  kind === 'target' && jobs.length > 0 && jobs.every(({ mayEnd }) => mayEnd === true);
+
 /** True if a host without an agent has reported only once. Its interval is not known, so it may report again. */
 const awaitsSecondReport = (host: HostAnswer, now: Millis): boolean =>
   !hasAgent(host) &&
@@ -159,7 +162,7 @@ export function createTargetReadings(ports: TargetReadingsPorts, list: HostList)
     const reasons = new Map<string, string>();
     for (const host of hosts.values()) {
       if (!host.current || host.state === 'unseen' || !isWanted(host)) continue;
-      const isOffline = host.state === 'offline' && !renamed.has(host.hostId);
+      const isOffline = host.state === 'offline' && !renamed.has(host.hostId) && !mayBeSilent(host);
       if (isOffline && ((isForMachines && awaitsJob(host)) || awaitsSecondReport(host, ports.clock.now()))) continue;
       values.set(host.hostId, Number(isOffline));
       if (!isOffline || hasAgent(host)) continue;

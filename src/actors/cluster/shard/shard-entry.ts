@@ -128,7 +128,14 @@ export function decodeEntry(
     () => `entry ${index} has format ${payload[0]}; this version supports ${OLDEST_FORMAT} to ${FORMAT_OF_IMPORT}`,
   );
   const { head, rowsOffset } = decodeHead(payload, 1);
-  const { stampMs, schemas: included, hosts, longParts, deletesByIndex, deltaMetrics } = vedette.v1.ShardEntry.decode(head);
+  const {
+    stampMs,
+    schemas: included,
+    hosts,
+    longParts,
+    deletesByIndex,
+    deltaMetrics,
+  } = vedette.v1.ShardEntry.decode(head);
   // A base counts as used, so that it stays in the table as long as this entry can be read.
   const useBase = (hash: string) => {
     const base = schemas.find(hash);

@@ -176,7 +176,7 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
         blocks,
         times,
         checkHost,
- attempt,
+        attempt,
         newBytesMax,
         isImport,
         namesSenders,

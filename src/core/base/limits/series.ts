@@ -76,6 +76,11 @@ export const jobs = {
   /** A scrape job whose samples are further apart than `rareMs` has its interval longer, up to `intervalMaxMs`. */
   rareMs: 2 * 60_000,
   intervalMaxMs: 25 * 60 * 60_000,
+  /** The silence of a sender of OTLP is an outage once it has run for `longRunMs`. If it shuts down in order, it must have run for `batchMaxMs`. */
+  longRunMs: 15 * 60_000,
+  batchMaxMs: 6 * 60 * 60_000,
+  /** The jobs of hosts for which the leader of a shard follows that. */
+  sendersMax: 100_000,
   /** A host without an agent that has reported only once has no known rhythm. Its alert waits this long for a second report. */
   secondReportMs: 65 * 60_000,
   /** Scrape jobs whose last samples are this close share an alert. It begins only within `beginsWithinMs` of them. */

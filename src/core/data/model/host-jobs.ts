@@ -9,7 +9,7 @@ import { labelBytes } from './series-codec.ts';
 export interface HostJob {
   /** As PromQL names them, without `instance`. */
   readonly labels: Labels;
-  /** A job is `ended` after a stale marker, or if it has reported only once. Otherwise it becomes `silent`. */
+  /** A job is `ended` after a stale marker, if it has reported only once, or if it `mayEnd`. Otherwise it becomes `silent`. */
   readonly state: 'reporting' | 'silent' | 'ended';
   /** While the job reports, the time at which it began. Afterwards, the time of its last sample. */
   readonly sinceMs: Millis;
@@ -19,6 +19,10 @@ export interface HostJob {
   readonly error: string;
   /** The time between its samples, if it reports rarely. */
   readonly intervalMs?: Millis | undefined;
+  /** True for a sender of OTLP whose silence is no outage (actors/cluster/shard/hosts/sender-runs.ts). */
+  readonly mayEnd?: boolean | undefined;
+  /** True if it sends deltas of OTLP. It then leaves out the metrics for which nothing has happened. */
+  readonly hasDeltas?: boolean | undefined;
 }
 
 /** An agent sends this series, with the label `error`, while its scrape fails. */
@@ -36,7 +40,7 @@ export function sentJobName(job: Pick<HostJob, 'labels'>): string {
 }
 
 /** At least its size in a message. */
-export const jobBytes = ({ labels, error }: HostJob): number => 48 + labelBytes(labels) + 3 * error.length;
+export const jobBytes = ({ labels, error }: HostJob): number => 52 + labelBytes(labels) + 3 * error.length;
 
 const sameJob = (a: HostJob, b: HostJob | undefined): boolean =>
   a.state === b?.state &&
@@ -44,20 +48,29 @@ const sameJob = (a: HostJob, b: HostJob | undefined): boolean =>
   a.isDown === b.isDown &&
   a.error === b.error &&
   a.intervalMs === b.intervalMs &&
+  a.mayEnd === b.mayEnd &&
+  a.hasDeltas === b.hasDeltas &&
   sameLabels(a.labels, b.labels);
 
 export const sameJobs = (a: readonly HostJob[] = [], b: readonly HostJob[] = []): boolean =>
   a === b || (a.length === b.length && a.every((job, at) => sameJob(job, b[at])));
 
 export const jobsToProto = (jobs: readonly HostJob[]): vedette.v1.IHostJob[] =>
-  jobs.map(({ intervalMs, ...job }) => (intervalMs === undefined ? job : { ...job, intervalMs }));
+  jobs.map(({ intervalMs, mayEnd, hasDeltas, ...job }) => ({
+    ...job,
+    ...(intervalMs !== undefined && { intervalMs }),
+    ...(mayEnd === true && { mayEnd }),
+    ...(hasDeltas === true && { hasDeltas }),
+  }));
 
 export const jobsFromProto = (jobs: readonly vedette.v1.IHostJob[]): HostJob[] =>
-  jobs.map(({ labels, state, sinceMs, isDown, error, intervalMs }) => ({
+  jobs.map(({ labels, state, sinceMs, isDown, error, intervalMs, mayEnd, hasDeltas }) => ({
     labels: labels ?? {},
     state: state === 'reporting' || state === 'silent' ? state : 'ended',
     sinceMs: sinceMs ?? 0,
     isDown: isDown ?? false,
     error: error ?? '',
     ...(intervalMs ? { intervalMs } : {}),
+    ...(mayEnd === true && { mayEnd }),
+    ...(hasDeltas === true && { hasDeltas }),
   }));

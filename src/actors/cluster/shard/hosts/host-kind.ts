@@ -18,16 +18,36 @@ const withMachineSeries = new WeakMap<Schema, boolean>();
 export const hasMachineSeries = (schema: Schema): boolean =>
   cached(withMachineSeries, schema, () => schema.series.some(isOfMachine));
 
-/** With OTLP, a machine needs its `host.name`. Without one, the series may be of several machines, or of one process. */
-function isMachine({ id, series }: SeriesHost): boolean {
-  if (id === NO_HOST || id === UNNAMED_RESOURCE) return false;
-  let [isMeasured, isNamed] = [false, false];
+/** An SDK may measure the machine of its process. But that process ends with each deployment, and in a container its `host.name` does, too. */
+const OF_PROCESS = ['telemetry.sdk.name', 'telemetry.sdk.language', 'container.id', 'k8s.pod.name', 'k8s.pod.uid'];
+const describesProcess = ({ metric, labels }: SeriesDefinition): boolean =>
+  metric === 'target_info' && 'job' in labels && OF_PROCESS.some((name) => name in labels);
+
+const withProcess = new WeakMap<Schema, boolean>();
+const namesProcess = (schema: Schema): boolean =>
+  cached(withProcess, schema, () => schema.series.some(describesProcess));
+
+/**
+ * Says who sends the metrics of a machine under this name; null if nobody does. With OTLP, a machine needs its `host.name`. Without one, the
+ * series may be of several machines, or of one process.
+ */
+function measurerOf({ id, series }: SeriesHost): 'machine' | 'process' | null {
+  if (id === NO_HOST || id === UNNAMED_RESOURCE) return null;
+  const processes = new Set<string | undefined>();
+  let isNamed = false;
   for (const { definition } of series.keys()) {
-    if (definition.metric === AGENT_INFO) return false;
-    if (definition.metric === 'target_info') isNamed ||= 'host.name' in definition.labels;
-    else if (isOfMachine(definition)) [isMeasured, isNamed] = [true, isNamed || !isOfOtlpService(definition)];
+    if (definition.metric === AGENT_INFO) return null;
+    if (describesProcess(definition)) processes.add(definition.labels['job']);
+    else if (definition.metric === 'target_info') isNamed ||= 'host.name' in definition.labels;
   }
-  return isMeasured && isNamed;
+  let found: 'process' | null = null;
+  for (const { definition } of series.keys()) {
+    if (!isOfMachine(definition)) continue;
+    const { metric, labels } = definition;
+    if (metric.includes('.') && (processes.has(labels['job']) || 'container.id' in labels)) found = 'process';
+    else if (isNamed || !isOfOtlpService(definition)) return 'machine';
+  }
+  return found;
 }
 
 /** Only agents give their host labels. */
@@ -51,6 +71,8 @@ export function kindAfter(
   if (namesAgent(schema)) return { kind: 'target', isTwin: true };
   if (record?.kind === 'target' && !hasMachineSeries(schema)) return {};
   if (names?.of(host.id).machine !== undefined) return { kind: 'target', isTwin: true };
-  if (record?.kind === 'host') return {};
-  return { kind: isMachine(host) ? 'host' : 'target' };
+  // Release 0.7.0 took a process that measures its machine for that machine.
+  if (record?.kind === 'host')
+    return namesProcess(schema) && measurerOf(host) === 'process' ? { kind: 'target', isTwin: true } : {};
+  return { kind: measurerOf(host) === 'machine' ? 'host' : 'target' };
 }

@@ -130,6 +130,7 @@ function lostAtTimer(ports: HostSessionPorts, host: HostId, context: HostSession
   // A lost forwarder does not excuse a host whose scrapes fail.
   if (ups.length > 0 && ups.every((up) => up === 0)) return { ...lost, forwarderLostAt: Number.NEGATIVE_INFINITY };
   // A job that sends samples once an hour, for example, has heartbeats only for some minutes after each time.
-  if (!isBetweenReports(ports.hosts.get(host)?.jobs)) return lost;
+  // A script that runs on the machine as rarely excuses nothing.
+  if (!isBetweenReports(ports.hosts.get(host)?.jobs?.filter(({ mayEnd }) => mayEnd !== true))) return lost;
   return { ...lost, delayedMs: lost.delayedMs + silentMs, deafMs: lost.deafMs + silentMs };
 }

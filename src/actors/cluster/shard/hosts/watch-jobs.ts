@@ -7,6 +7,7 @@
 //   1. Only a current sample begins a job. It can become silent only after a sample that was taken later, so an import never does.
 //   2. A new leader gives every job the full time again.
 //   3. A job that reports rarely is silent only when its next sample is overdue (job-rhythm.ts).
+//   4. A sender of OTLP that may end never becomes silent, but `ended` (sender-runs.ts).
 import { cached } from '../../../../core/base/cached.ts';
 import type { HostRecord, SampleRecord } from '../../../../core/data/model/frame.ts';
 import { type HostJob, jobBytes, jobName, sameJobs, sentJobName } from '../../../../core/data/model/host-jobs.ts';
@@ -16,16 +17,19 @@ import { limits } from '../../../../core/base/limits.ts';
 import { seriesKey } from '../../../../core/data/model/names.ts';
 import { STALE } from '../../../../core/data/series/sample-record.ts';
 import type { Clock, Timer } from '../../../../streams/time/clock.ts';
+import type { RowProposal } from '../row-proposal.ts';
 import type { SeriesStore } from '../series/series-store.ts';
 import { hasAgentLabels } from './host-kind.ts';
 import type { HostUpdate } from './host-records.ts';
 import { lastDistances, nextInterval } from './job-rhythm.ts';
 import { type JobSeries, jobSeriesOf, newestOf } from './job-series.ts';
+import { type SenderFacts, SenderRuns } from './sender-runs.ts';
 
 export interface JobWatcher {
   /** This broker became the leader, or no longer is. */
   begin(): void;
   end(): void;
+  proposed(proposal: Pick<RowProposal, 'samples' | 'deltas'>): void;
   stored(samples: readonly SampleRecord[]): void;
 }
 
@@ -161,7 +165,19 @@ function leftMemory({ jobs, heard }: Watched, all: readonly Seen[], now: Millis)
   });
 }
 
-function nextJobs(watched: Watched, all: readonly Seen[], record: HostRecord, clock: Clock): HostJob[] {
+/** A job with `up` is scraped, and one without a name is a machine's. Both must go on. */
+function factsOf(seen: Seen, old: HostJob | undefined, host: HostId, runs: SenderRuns): SenderFacts {
+  const isScraped = seen.hasUp && seen.series.length > 0;
+  return isScraped || jobName(seen) === '' ? {} : runs.factsOf(host, jobName(seen), old);
+}
+
+function nextJobs(
+  watched: Watched,
+  all: readonly Seen[],
+  record: HostRecord,
+  clock: Clock,
+  runs: SenderRuns,
+): HostJob[] {
   const [now, at] = [clock.now(), clock.monotonic()];
   const before = new Map(watched.jobs.map((job) => [keyOf(job), job]));
   const heard = new Map<string, { newest: Millis; at: Millis }>();
@@ -180,7 +196,9 @@ function nextJobs(watched: Watched, all: readonly Seen[], record: HostRecord, cl
     const next = nextState(old, seen, { now, arrivedMs, quietForMs: at - last.at, intervalMs });
     if (next === undefined) continue;
     const isDown = isJobDown(seen, old?.isDown === true, all, record, now);
-    const job = { labels, state: next.state, sinceMs: next.sinceMs, isDown, error: isDown ? seen.error : '' };
+    const facts = factsOf(seen, old, record.host, runs);
+    const state = next.state === 'silent' && facts.mayEnd === true ? 'ended' : next.state;
+    const job = { ...facts, labels, state, sinceMs: next.sinceMs, isDown, error: isDown ? seen.error : '' };
     jobs.set(key, intervalMs > 0 ? { ...job, intervalMs } : job);
   }
   watched.heard = heard;
@@ -202,6 +220,7 @@ export function createJobWatcher(ports: JobWatcherPorts): JobWatcher {
   const { clock, hosts } = ports;
   /** The hosts that have a job that reports, or new samples. */
   const all = new Map<HostId, Watched>();
+  const runs = new SenderRuns();
   let isLeading = false;
   let timer: Timer | null = null;
 
@@ -232,7 +251,7 @@ export function createJobWatcher(ports: JobWatcherPorts): JobWatcher {
     const kept = watched.plan !== null && at - watched.plan.at < keptMs ? watched.plan : null;
     const plan = kept ?? { shape, at, jobs: host === undefined ? [] : jobSeriesOf(host) };
     const seen = plan.jobs.flatMap((job) => look(store, job));
-    const jobs = nextJobs(watched, seen, record, clock);
+    const jobs = nextJobs(watched, seen, record, clock, runs);
     const isLogged = sameJobs(jobs, record.jobs);
     const isOpen = seen.some(({ downMs }) => downMs !== null) && !jobs.some(({ isDown }) => isDown);
     Object.assign(watched, { jobs, plan, arrivedMs: null, dueAt: at + (isOpen ? everyMs : recheckMs) });
@@ -251,6 +270,10 @@ export function createJobWatcher(ports: JobWatcherPorts): JobWatcher {
       timer?.cancel();
       timer = null;
       all.clear();
+      runs.clear();
+    },
+    proposed(proposal) {
+      if (isLeading) runs.note(proposal);
     },
     stored(samples) {
       if (!isLeading) return;

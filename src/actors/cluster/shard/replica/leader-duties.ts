@@ -120,6 +120,7 @@ export function createLeaderDuties(
     },
     propose(proposal, done) {
       if (proposal.mayWait === true) tick.noteRows();
+      jobs.proposed(proposal);
       proposer.propose(proposal, done);
     },
     markTime() {

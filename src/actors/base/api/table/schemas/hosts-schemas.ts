@@ -24,6 +24,8 @@ const Host = z.object({
         isDown: z.boolean().describe('True if its last `up` is 0.'),
         error: text.describe('The reason why the scrape fails; empty if it is not known.'),
         intervalMs: z.number().optional().describe('The time between its samples, if that is more than two minutes.'),
+        mayEnd: z.boolean().optional().describe('True for a sender of OTLP whose silence is no outage.'),
+        hasDeltas: z.boolean().optional().describe('True if it sends deltas of OTLP.'),
       }),
     )
     .describe('The scrape jobs that report for it: those of Prometheus, of OTLP or of its agent.'),
