@@ -23,7 +23,10 @@ const metrics = [
   { name: 'load', unit: 's', gauge: { dataPoints: [{ ...point, asDouble: 1 }] } },
   {
     name: 'wait',
-    histogram: { aggregationTemporality: 2, dataPoints: [{ ...point, explicitBounds: [1], bucketCounts: [1, 2] }] },
+    histogram: {
+      aggregationTemporality: 2,
+      dataPoints: [{ ...point, count: 3, explicitBounds: [1], bucketCounts: [1, 2] }],
+    },
   },
 ];
 const OTLP = JSON.stringify({ resourceMetrics: [{ resource: { attributes }, scopeMetrics: [{ metrics }] }] });

@@ -154,12 +154,6 @@ export function brokerMetrics(broker: Broker, process: BrokerProcessFigures): re
       figures.duplicates,
     ],
     [
-      'vedette_repeated_deltas_total',
-      'counter',
-      'Deltas of OTLP that this broker skipped because it took them for repeats.',
-      figures.repeatedDeltas ?? 0,
-    ],
-    [
       'vedette_conflicting_samples_total',
       'counter',
       'Samples with a different value than the one stored for the same time.',
@@ -195,7 +189,7 @@ export function prometheusText(broker: Broker, process: BrokerProcessFigures): s
   ].join('');
 }
 
-const refusalMetrics = ({ refused }: Broker, { refusedSamples }: BrokerFigures): Metric[] => [
+const refusalMetrics = ({ refused }: Broker, { refusedSamples, repeatedDeltas = 0 }: BrokerFigures): Metric[] => [
   [
     'vedette_refusals_total',
     'counter',
@@ -207,6 +201,12 @@ const refusalMetrics = ({ refused }: Broker, { refusedSamples }: BrokerFigures):
     'counter',
     'Samples that this broker refused because of a limit on series.',
     refusedSamples,
+  ],
+  [
+    'vedette_repeated_deltas_total',
+    'counter',
+    'Deltas of OTLP that this broker skipped because it took them for repeats.',
+    repeatedDeltas,
   ],
 ];
 

@@ -20,11 +20,11 @@ const keyOf = ({ body }: Request): string => `${body?.length} ${crc32c(body ?? n
 export function createRequestIds(clock: Clock, random: Random) {
   /** The ids of the requests that have failed, by their bodies. */
   const failed = new BoundedMap<string, readonly number[]>(failedRequestsMax, ({ length }) => length);
-  let failedAt: Millis = 0;
+  let failedAt: Millis = Number.NEGATIVE_INFINITY;
 
   function takeFailed(request: Request): number | undefined {
-    if (failed.size > 0 && clock.monotonic() - failedAt > failedRequestMs) failed.clear();
-    if (failed.size === 0) return undefined;
+    // Hashing each body is worth it only while a sender may still try again.
+    if (clock.monotonic() - failedAt > failedRequestMs) return undefined;
     const key = keyOf(request);
     const [id, ...others] = failed.get(key) ?? [];
     if (others.length > 0) failed.set(key, others);

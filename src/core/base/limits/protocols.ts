@@ -87,7 +87,7 @@ export const deltas = {
   /** The leader remembers who sent the deltas of a series for this time, and for this many. It recognizes older repeats by their values. */
   fingerprintMs: 60_000,
   fingerprintsMax: 1_024,
-  /** A server remembers this many requests that have failed, until none has for this time. */
+  /** A server remembers this many requests that have failed, and looks for them for this time after a failure. */
   failedRequestsMax: 10_000,
   failedRequestMs: 60 * 60_000,
   /** The metrics of jobs that a shard knows to come as deltas. The oldest is forgotten, until its next delta. */

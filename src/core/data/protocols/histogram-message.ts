@@ -58,14 +58,10 @@ export function histogramFromMessage(message: Message): NativeHistogram | string
 
 /** Returns a histogram from outside as it is stored, or else what is wrong with it. */
 export function checkedHistogram(histogram: NativeHistogram): NativeHistogram | string {
-  const { schema, count, zeroThreshold, zeroCount, positive, negative, bounds } = histogram;
-  if ([count, zeroCount, zeroThreshold].concat(positive.counts, negative.counts).some((number) => number < 0))
-    return 'has a count or a zero threshold below 0';
-  // Observations of NaN are in no bucket, and make the sum NaN. Counts that are no integers have rounding errors.
-  const inBuckets = positive.counts.concat(negative.counts).reduce((sum, one) => sum + one, zeroCount);
-  const agrees = inBuckets === count || (inBuckets < count && Number.isNaN(histogram.sum));
-  if (!agrees && Number.isSafeInteger(count) && Number.isSafeInteger(inBuckets))
-    return `has ${inBuckets} values in its buckets, but the count ${count}`;
+  return problemWithLayout(histogram) || problemWithCounts(histogram) || withSchemaAtMost(histogram, SCHEMA_MAX);
+}
+
+function problemWithLayout({ schema, zeroThreshold, zeroCount, positive, negative, bounds }: NativeHistogram): string {
   if (schema !== CUSTOM_SCHEMA) {
     if (schema < SCHEMA_MIN || schema > RESERVED_SCHEMA_MAX)
       return `has the schema or scale ${schema}; use ${SCHEMA_MIN} to ${SCHEMA_MAX}`;
@@ -73,7 +69,7 @@ export function checkedHistogram(histogram: NativeHistogram): NativeHistogram | 
       return `has custom_values, or NaN as its zero threshold; the schema ${schema} allows neither`;
     if (!isInRange(positive, schema) || !isInRange(negative, schema))
       return `has a bucket that no number can be in; its index or offset does not fit the schema or scale ${schema}`;
-    return withSchemaAtMost(histogram, SCHEMA_MAX);
+    return '';
   }
   if (!bounds.every((bound, at) => (at === 0 || bound > (bounds[at - 1] ?? 0)) && bound < Number.POSITIVE_INFINITY))
     return 'has custom_values that do not ascend, or that include +Inf';
@@ -81,7 +77,17 @@ export function checkedHistogram(histogram: NativeHistogram): NativeHistogram | 
     return 'has custom buckets, so it cannot have a zero bucket or negative buckets';
   if ((positive.indexes[0] ?? 0) < 0 || (positive.indexes.at(-1) ?? 0) > bounds.length)
     return `has more custom buckets than its ${bounds.length} custom_values allow. Some versions of Prometheus leave these out of remote write 1.0: set protobuf_message: io.prometheus.write.v2.Request`;
-  return histogram;
+  return '';
+}
+
+function problemWithCounts({ count, sum, zeroThreshold, zeroCount, positive, negative }: NativeHistogram): string {
+  if ([count, zeroCount, zeroThreshold].concat(positive.counts, negative.counts).some((number) => number < 0))
+    return 'has a count or a zero threshold below 0';
+  // Observations of NaN are in no bucket, and make the sum NaN. Counts that are no integers have rounding errors.
+  const inBuckets = positive.counts.concat(negative.counts).reduce((all, one) => all + one, zeroCount);
+  const agrees = inBuckets === count || (inBuckets < count && Number.isNaN(sum));
+  if (agrees || !Number.isSafeInteger(count) || !Number.isSafeInteger(inBuckets)) return '';
+  return `has ${inBuckets} values in its buckets, but the count ${count}`;
 }
 
 /** Numbers reach from 2^-1074 to 2^1024, and one further bucket counts infinite values. Senders round differently at these ends. */
