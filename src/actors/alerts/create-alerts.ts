@@ -53,7 +53,7 @@ function createRecord(ports: AlertsPorts): AlertContext['record'] {
 const unlessHeld =
   ({ upkeep }: AlertsPorts, receivers: AlertContext['receivers']): AlertContext['receivers'] =>
   () =>
-    upkeep.holdsMessages() ? new Map() : receivers();
+    upkeep.isHeld() ? new Map() : receivers();
 
 /** The alarms about problems in which nothing can be recorded. */
 function createOutageAlarms(ports: AlertContext, isOverloadToBlame: () => boolean) {

@@ -2,8 +2,10 @@
 import { describeError } from '../../core/base/errors.ts';
 import type { Millis } from '../../core/base/ids.ts';
 import { limits } from '../../core/base/limits.ts';
+import { HOLD_TEXT } from '../../core/features/upkeep/recovery.ts';
 import type { CertificateReport } from '../../core/features/upkeep/reports.ts';
 import { ageText } from '../../core/base/text/units.ts';
+import { createProblemLog } from '../../streams/problem-log.ts';
 import type { Clock } from '../../streams/time/clock.ts';
 import { poll } from '../../streams/time/poll.ts';
 
@@ -16,6 +18,8 @@ export interface RenewalPorts<Certificate extends Validity> {
   readonly domain: string;
   readonly stored: Certificate | null;
   readonly renew: () => Promise<Certificate>;
+  /** True while a restored cluster may be a trial. Its attempts would fail, and count against the account of the real one. */
+  readonly isHeld: () => Promise<boolean>;
   readonly clock: Clock;
   readonly say: (message: string) => void;
   readonly warn: (message: string) => void;
@@ -49,6 +53,7 @@ export function keepRenewed<Certificate extends Validity>(ports: RenewalPorts<Ce
   let failures = 0;
   let failingSince: Millis = 0;
   let reason = '';
+  const reportHold = createProblemLog(`renewing the certificate for ${domain}`, ports);
   const { stop } = poll(clock, { pauseMs: (waitMs) => waitMs, first: 0 }, renewIfDue);
 
   const announce = ({ toMs }: Validity) =>
@@ -68,6 +73,10 @@ export function keepRenewed<Certificate extends Validity>(ports: RenewalPorts<Ce
     // Timers stand still while a machine sleeps, so the wall clock is read at least every hour.
     if (current !== null && clock.now() < dueMsOf(current))
       return Math.min(dueMsOf(current) - clock.now(), retryMostMs);
+    // A first certificate is for a name that somebody has just given to this server.
+    const isHeld = current !== null && (await ports.isHeld());
+    reportHold(isHeld ? `it waits, because ${HOLD_TEXT}` : '');
+    if (isHeld) return retryLeastMs;
     try {
       current = await ports.renew();
       failures = 0;

@@ -36,7 +36,7 @@ export const historyFlags: Flags = {
 export interface LocalHistory {
   /** The data directories of brokers of one cluster. */
   readonly directories: readonly [string, ...string[]];
-  /** False if shards are left out or end early, or if the cluster has accepted a loss. */
+  /** False if shards are left out or end early, or if a restore or a recovery has lost samples. */
   readonly isWhole: boolean;
   /** The files of each shard, from one of the brokers that have it. */
   list(): ListedShard[];
@@ -126,7 +126,7 @@ export function findHistory(disk: Disk, values: Values): LocalHistory {
     );
   if (lacks.length > 0) hint(`the rows of ${shardsText(lacks)} are left out`);
   const losses = new Map(directories.flatMap((data) => Object.entries(holdingsIn(data).losses)));
-  for (const loss of losses.values()) hint(`the result is incomplete: ${lossText(loss)}`);
+  for (const loss of losses.values()) hint(`the result is incomplete if it covers this time: ${lossText(loss)}`);
   const behind = [...sources.values()].filter(({ isBehind }) => isBehind);
   for (const [data, copies] of groupBy(behind, (copy) => copy.data)) {
     const shards = shardsText(copies.map(({ shard }) => shard));

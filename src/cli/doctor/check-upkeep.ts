@@ -2,7 +2,7 @@
 import { kindOf } from '../../core/alerts/receivers/all.ts';
 import { expiryText } from '../../actors/transports/certificates.ts';
 import { ageText } from '../../core/base/text/units.ts';
-import { CONFIRM_COMMAND, HOLD_TEXT, lossText } from '../../core/features/upkeep/recovery.ts';
+import { HOLD_ADVICE, HOLD_TEXT, isGap, lossText } from '../../core/features/upkeep/recovery.ts';
 import type { AskBrokers } from '../common/ask-brokers.ts';
 import type { Finding } from './doctor.ts';
 
@@ -19,7 +19,7 @@ const HELD: Finding = {
   about: 'messages',
   state: 'bad',
   text: HOLD_TEXT,
-  advice: `If this is no trial, run: ${CONFIRM_COMMAND}`,
+  advice: HOLD_ADVICE,
 };
 
 /** Nothing inside vedette can tell of its own death. `vedette install server` gives this advice, too. */
@@ -57,7 +57,14 @@ export async function checkUpkeep(ask: AskBrokers): Promise<Finding[]> {
       text: `the backup of ${broker} ${problem || fact}`,
     };
   });
-  const ofLosses = losses.map((loss): Finding => ({ about: 'history', state: 'warning', text: lossText(loss) }));
+  // Every restore leaves a gap, and nobody can do anything about it.
+  const ofLosses = losses.map(
+    (loss): Finding => ({
+      about: 'history',
+      state: isGap(loss) ? 'ok' : 'warning',
+      text: `answers say that ${lossText(loss)}`,
+    }),
+  );
   return [
     ...ofCertificates,
     ...(backups.length > 0 ? ofBackups : [NO_BACKUP]),

@@ -5,6 +5,7 @@ import { createNodeDisk } from '../../actors/base/stores/disk/node-disk.ts';
 import { isSystemdRunning } from '../../actors/transports/host/systemd.ts';
 import { describeFileError, invalidArgument, VedetteError } from '../../core/base/errors.ts';
 import { hideSecrets } from '../../core/base/net/secrets.ts';
+import { HOLD_ADVICE, HOLD_TEXT } from '../../core/features/upkeep/recovery.ts';
 import {
   bucketAt,
   isBucket,
@@ -16,6 +17,7 @@ import { archiveOf, claim } from '../manage/backup/bucket/archive.ts';
 import { type Nightly, nightlyFlags, nightlyOf, REPORTED_FAILURE } from '../manage/backup/nightly.ts';
 import { checkOutside } from '../manage/backup/target.ts';
 import type { Command, Values } from '../common/flags.ts';
+import { isHeldIn } from '../common/local-holdings.ts';
 import { report } from './carry-out.ts';
 import { installedBroker, readSettings } from './installed.ts';
 import { dropKeptFlags, earlierFlags } from './kept.ts';
@@ -150,6 +152,7 @@ export async function installBackup(values: Values): Promise<number> {
   dropKeptFlags('backup');
   if (isBucket(directory))
     report(`Backups use the key in ${CREDENTIALS_FILE}; --credentials-file replaces it.\n${KEEP_PASSPHRASE}`);
+  if (isHeldIn(broker.data)) report(`No backup is made yet: ${HOLD_TEXT}. ${HOLD_ADVICE}`);
   if (!isSystemdRunning()) {
     report(`systemd is not running, so run this every night:\n  vedette backup --config ${configFile('backup')}`);
     return 0;

@@ -7,6 +7,7 @@ import { type AskBrokers, createAskBrokers } from '../../actors/dashboard/cluste
 import { createKnownTokens } from '../../actors/dashboard/known-tokens.ts';
 import { loginRoutes } from '../../actors/dashboard/login-routes.ts';
 import { createFaults } from '../../actors/dashboard/faults.ts';
+import { objectOf } from '../../core/base/text/loose-json.ts';
 import { reportPresence } from '../../actors/dashboard/presence.ts';
 import { installRoutes } from '../../actors/dashboard/install-routes.ts';
 import { drawInThread } from '../../actors/base/inspector/draw-in-thread.ts';
@@ -163,6 +164,13 @@ function beWatched(ask: AskBrokers, certificates: Certificates | null, domain: D
   return reportPresence({ name: hostname(), report, ask, clock });
 }
 
+/** Brokers that do not answer must not keep a certificate from being renewed. */
+const isClusterHeld = (ask: AskBrokers): Promise<boolean> =>
+  ask('GET /api/v1/upkeep', '/api/v1/upkeep', { method: 'GET', body: undefined }).then(
+    ({ body }) => objectOf(body)['holdsMessages'] === true,
+    () => false,
+  );
+
 async function runDashboard(values: Values): Promise<number> {
   const { seeds, address, accepted, basePath, quicPort, credentials, loginProxy, access, acme } = settingsOf(values);
   const { certificates } = credentials;
@@ -230,7 +238,7 @@ async function runDashboard(values: Values): Promise<number> {
     ...login,
     ...browserRoutes({ brokers, isEncrypted: certificates !== null, basePath, clock, warn }),
   ];
-  const domain = acme && (await startDomain(acme, address, clock));
+  const domain = acme && (await startDomain(acme, address, clock, () => isClusterHeld(askBrokers)));
   const http = await startHttpServer({
     address,
     routes: withOpenApi('dashboard', programVersion(), routes, basePath),

@@ -128,6 +128,14 @@ test('running brokers are saved, and one new broker has the shards of all of the
     assert.match(answer, '"values":[1]', host);
     assert.match(answer, '"complete":true', host);
   }
+  // Each shard lacks the time since its own backup.
+  const { losses = [] } = await getJson<Json<'Upkeep'>>(third, '/api/v1/upkeep');
+  const savedMs = (id: string) => Date.parse(JSON.parse(readFileSync(at(`saved-${id}/backup.json`), 'utf8')).savedAt);
+  for (const { id, replicas } of shards)
+    assert.equal(
+      losses.flatMap(({ shards: lacking, fromMs }) => (lacking.includes(id) ? fromMs : [])),
+      [savedMs(replicas[0])],
+    );
   after.child.kill('SIGKILL');
 });
 
@@ -365,7 +373,7 @@ test('a target that is gone can be queried after a restore', async () => {
   await until('the restored broker is ready', () => after.output().includes('ready'), 60_000);
   assert.is(await listed(), 0);
   const { rows, complete } = await json<Json<'TopK'>>(
-    '/api/v1/topk?metric=waiting&start=-2d&labels=service.version=v2',
+    '/api/v1/topk?metric=waiting&start=-2d&end=-12h&labels=service.version=v2',
   );
   assert.equal([rows.map(({ hostId, value }) => `${hostId} ${value}`), complete], [['pod-1 7'], true]);
   after.child.kill('SIGKILL');

@@ -204,6 +204,7 @@ step('backups are killed after a piece, after their list, and while they prune',
 });
 
 step('each new broker gets only its own shards, and the cluster has the same answers and rules', async () => {
+  const lostMs = Date.now();
   await deleteBrokers();
   const outputs = await Promise.all(
     IDS.map((id) => outputOf(restore('--id', id, '--peers', peersAt(NEW), '--data', at(id)))),
@@ -217,6 +218,14 @@ step('each new broker gets only its own shards, and the cluster has the same ans
   const zones = async () => (await get<Json<'ClusterStatus'>>('/cluster/status')).brokers.map(({ zone }) => zone);
   await until('all brokers have announced themselves', async () => (await zones()).join() === RENAMED.join(), WAIT_MS);
   assert.ok(await isPlaced(), 'no shard has moved');
+  const startedMs = Date.now();
+  for (const number of IDS.keys()) {
+    const top = `http://127.0.0.1:${NEW + 2 * number + 1}/api/v1/topk?metric=waiting&start=`;
+    const isComplete = async (startMs: number) =>
+      ((await (await fetch(top + startMs)).json()) as Json<'TopK'>).complete;
+    assert.not(await isComplete(lostMs), 'the time since the backups is lost');
+    await until('the time since the start is complete', () => isComplete(startedMs), WAIT_MS);
+  }
   assert.match(JSON.stringify(await get('/alerts/rules/kept')), '"threshold":99');
   assert.match(JSON.stringify(await get('/alerts/receivers')), '"hook"');
 });

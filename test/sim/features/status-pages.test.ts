@@ -121,6 +121,17 @@ test('visitors and unknown names cost the brokers nothing, and without them the 
   assert.equal((await json()).state, 'up');
 });
 
+test('visitors get no notice about the gap of a restore, but do about a lost shard', async () => {
+  const { world, call, store, json } = await started();
+  await call('PUT', 'status-pages/acme', PAGE);
+  async function isCompleteWithout(fromMs: number): Promise<boolean> {
+    await store('loss', `${fromMs}`, { shards: [0], fromMs, toMs: Math.round(world.clock.now()) });
+    await world.advance(150_000);
+    return (await json()).complete;
+  }
+  assert.equal([await isCompleteWithout(TODAY), await isCompleteWithout(0)].join(), 'true,false');
+});
+
 test('a note outlasts a change of its page, moves to the history when it ends, and goes with the page', async () => {
   const { world, call, visit } = await started();
   const later = () => world.advance(11_000).then(() => visit());

@@ -5,8 +5,8 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
 import { reportPresence } from '../../../src/actors/dashboard/presence.ts';
-import { lossKind, messageHoldKind } from '../../../src/core/features/upkeep/recovery.ts';
-import { promqlAnswer } from '../../support/exporters.ts';
+import { lossKind, messageHoldKind, OPEN_END } from '../../../src/core/features/upkeep/recovery.ts';
+import { firing, get, promqlAnswer, write } from '../../support/exporters.ts';
 import { switchOffRulesWithoutData } from '../../support/rules-off.ts';
 import { answerOf } from '../../support/scenes.ts';
 
@@ -84,7 +84,7 @@ test('a restored cluster tells of no lost quorum while it holds its messages, an
   assert.equal(await news(3 * MINUTE), []);
   for (const id of others) world.start(id);
   assert.equal(await news(5 * MINUTE), []);
-  assert.ok(await ask(upkeep().releaseMessages()));
+  assert.ok(await ask(upkeep().endHold()));
   await news(MINUTE);
   for (const id of others) world.crash(id);
   assert.equal(await news(2 * MINUTE), ['firing: The cluster has no quorum']);
@@ -107,6 +107,74 @@ test('a recording rule goes on over the short loss of a recovery, but not over a
   assert.ok(await isRecorded());
   await lose(0);
   assert.not(await isRecorded());
+});
+
+/** A cluster that has just been restored from a backup of an hour ago. */
+async function restored(brokers = 1, toMs = OPEN_END) {
+  const scene = await watched(brokers);
+  const { world, first, ask } = scene;
+  const body = JSON.stringify({ shards: [0], fromMs: Math.round(world.clock.now() - HOUR), toMs });
+  await ask(world.broker(first).documents.change({ documentChanged: { kind: lossKind.name, name: 'gap', body } }));
+  await world.advance(6_000);
+  const isComplete = async (range: string) =>
+    (await get<{ complete: boolean }>(world, `/api/v1/aggregate?metric=queue&fn=count&${range}`)).complete;
+  return { ...scene, isComplete };
+}
+
+test('the gap of a restore ends when the cluster starts, and stays so through restarts', async () => {
+  const { world, isComplete } = await restored(3);
+  const claims = async () => [
+    await isComplete('start=-3h&end=-2h'),
+    await isComplete('start=-30m'),
+    await isComplete('start=-3s'),
+  ];
+  assert.equal(await claims(), [true, false, true]);
+  const losses = () => world.ids.map((id) => world.broker(id).upkeep.losses());
+  const [known] = losses();
+  world.ids.forEach(world.crash);
+  await world.advance(MINUTE);
+  for (const id of world.ids) world.start(id);
+  await world.advance(MINUTE);
+  assert.equal(
+    [await claims(), losses()],
+    [
+      [true, false, true],
+      [known, known, known],
+    ],
+  );
+});
+
+test('a gap that a wrong clock has ended years ahead is ended anew', async () => {
+  const { isComplete } = await restored(1, Date.parse('2099-01-01'));
+  assert.equal([await isComplete('start=-30m'), await isComplete('start=-500ms')], [false, true]);
+});
+
+test('rules whose window reaches into the gap tell of trouble, and of nothing else', async () => {
+  const { world, first, ask, news } = await restored();
+  const rules = {
+    together: { metric: 'queue', fn: 'last', window: '10m', together: true, threshold: 10, for: '30s' },
+    query: { promql: 'last_over_time(queue[1d])', threshold: 10, for: '30s' },
+    earlier: { promql: 'queue unless queue offset 30m', threshold: 10, for: '30s' },
+  };
+  for (const [name, body] of Object.entries(rules)) {
+    const saved = await ask(
+      world.fetchJson(`http-${first}:1`, `/api/v1/alerts/rules/${name}`, { method: 'PUT', body }),
+    );
+    assert.is(saved.status, 200, JSON.stringify(saved.body));
+  }
+  async function report(length: number): Promise<string[]> {
+    const told: string[] = [];
+    for (let round = 0; round < 12; round++) {
+      await write(world, 'shop', Math.round(world.clock.now()), [['queue', length]]);
+      told.push(...(await news(10_000)));
+    }
+    return told;
+  }
+  assert.equal(await report(1), []);
+  assert.not.equal(await report(50), []);
+  assert.equal(firing(world).sort(), ['earlier shop', 'query shop', 'together cluster']);
+  await report(1);
+  assert.equal(firing(world), []);
 });
 
 test('a backup that fails or stays away is told, until one succeeds', async () => {

@@ -126,7 +126,7 @@ async function firedIn(samples: Samples, { hasTooManySeries = false, points = 13
         dashboards: () => new Map(),
         backups: () => new Map(),
         lastOutage: () => undefined,
-        holdsMessages: () => false,
+        isHeld: () => false,
       },
       runs: () => [],
       rules: () => builtInRules,

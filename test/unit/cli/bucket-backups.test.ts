@@ -18,7 +18,6 @@ import {
   readObject,
 } from '../../../src/cli/manage/backup/bucket/archive.ts';
 import { ADDED_BYTES, createCipher } from '../../../src/cli/manage/backup/bucket/cipher.ts';
-import { newestBackups } from '../../../src/cli/manage/backup/bucket/download.ts';
 import { pruneBucket, saveMakingRoom } from '../../../src/cli/manage/backup/bucket/prune.ts';
 import { upload } from '../../../src/cli/manage/backup/bucket/upload.ts';
 import { openFile } from '../../../src/cli/manage/backup/data-files.ts';
@@ -39,7 +38,7 @@ const clock = createVirtualClock();
 const objects: Objects = new Map();
 const bucket = memoryBucket(objects, clock);
 const keyOf = (text: string) => pieceKey(cipher.nameOf(Buffer.from(text)));
-const { lockMs, lookEveryMs, formerKeptMs } = limits.upkeep.bucket;
+const { lockMs, lookEveryMs } = limits.upkeep.bucket;
 test.before.each(() => objects.clear());
 
 interface Options {
@@ -319,28 +318,20 @@ test('the new backup is kept after the clock of the store has gone back', async 
   assert.equal(await saved(), ['new']);
 });
 
-test('a restored cluster leaves the former backups for a week, and a restore names them', async () => {
-  await backUp('real');
-  const restored = { cluster: 'c2', formerly: ['c1'] };
-  for (const words of ['first', 'second']) await backUp(words, restored);
-  assert.equal(await saved(), ['second', 'real']);
-  const said: string[] = [];
-  const lists = await listsIn(bucket);
-  await newestBackups({ bucket, cipher }, lists, (text) => said.push(text));
-  assert.match(said.join(), `take cluster c1 with --as-of ${lists[1]?.time}`);
-  clock.advance(formerKeptMs);
-  await backUp('later', restored);
-  assert.equal(await saved(), ['later']);
+test('a restored cluster continues the backups of the former one', async () => {
+  for (const words of ['oldest', 'former']) await backUp(words, { keep: 2 });
+  await backUp('restored', { cluster: 'c2', formerly: ['c1'], keep: 2 });
+  assert.equal(await saved(), ['restored', 'former']);
 });
 
 test('another cluster is refused, and so is a restored one while the original goes on', async () => {
   await backUp('real');
   assert.match(await failureOf(backUp('x', { cluster: 'c9' })), 'has the backups of another cluster, c1');
   const restored = { cluster: 'c2', formerly: ['c1'] };
-  await backUp('trial', restored);
+  await backUp('copy', restored);
   await backUp('real');
-  assert.match(await failureOf(backUp('trial', restored)), 'this cluster was restored from c1');
-  assert.equal(await saved(), ['real', 'trial']);
+  assert.match(await failureOf(backUp('copy', restored)), 'this cluster was restored from c1');
+  assert.equal(await saved(), ['real', 'copy']);
 });
 
 test('the objects of format 1 stay readable', () => {

@@ -10,13 +10,21 @@ const HOUR = 3_600_000;
 
 function renewing() {
   const clock = createVirtualClock();
-  const authority = { isUp: true, orders: 0, error: new Error('port 80 is closed') };
+  const authority = { isUp: true, isHeld: false, orders: 0, error: new Error('port 80 is closed') };
   async function renew() {
     authority.orders++;
     if (!authority.isUp) throw authority.error;
     return { fromMs: clock.now(), toMs: clock.now() + 90 * 24 * HOUR };
   }
-  const renewal = keepRenewed({ domain: 'mon.example', stored: null, renew, clock, say() {}, warn() {} });
+  const renewal = keepRenewed({
+    domain: 'mon.example',
+    stored: null,
+    renew,
+    isHeld: async () => authority.isHeld,
+    clock,
+    say() {},
+    warn() {},
+  });
   async function pass(hours: number, stepMs = HOUR): Promise<void> {
     for (let ms = 0; ms < hours * HOUR; ms += stepMs) {
       clock.advance(stepMs);
@@ -38,6 +46,16 @@ test('a certificate is renewed a month before its end, and only a lasting failur
   authority.isUp = true;
   await pass(1);
   assert.is(problem(), '');
+});
+
+test('a restored cluster renews its certificate when its hold ends, and gets a first one at once', async () => {
+  const { authority, pass, problem } = renewing();
+  authority.isHeld = true;
+  await pass(65 * 24);
+  assert.equal([authority.orders, problem()], [1, '']);
+  authority.isHeld = false;
+  await pass(1);
+  assert.is(authority.orders, 2);
 });
 
 test('without a first certificate, the problem is reported within minutes, and attempts become rare', async () => {

@@ -24,6 +24,8 @@ import { createTargets } from '../../features/targets/targets.ts';
 import { createUpkeep } from '../../features/upkeep/upkeep.ts';
 import { createRecordingRules } from '../../query/promql/recording-rules.ts';
 import { createRuleErrors, type RunsByKind } from '../../query/promql/rule-errors.ts';
+import { overGaps } from '../../query/queries/over-gaps.ts';
+import { hasExpired } from '../../storage/history/has-expired.ts';
 import { later } from '../later.ts';
 import type { BaseLayer } from './base.ts';
 import type { ClusterLayer } from './cluster.ts';
@@ -59,7 +61,8 @@ export function startAlerts(below: Below) {
   // Both kinds of rule show their errors through `ruleErrors`, which collects them from their runs.
   const laterRuns = later<RunsByKind>('its rules');
 
-  const remoteWrite = stops.add(startRemoteWrite(below, documents));
+  const upkeep = stops.add(startUpkeep(below, documents));
+  const remoteWrite = stops.add(startRemoteWrite(below, documents, upkeep.isHeld));
   const ruleErrors = createRuleErrors(leader, laterRuns);
   const recordingRules = createRecordingRules({ ...documents, ruleErrors, promql, samples, isLeading: evaluates });
   stops.add(recordingRules);
@@ -68,13 +71,12 @@ export function startAlerts(below: Below) {
     startNames({ ...documents, names: namesIn(control.state), isLeading: evaluates, promql, pool }),
   );
   const { checks, targets } = startChecksAndTargets(below, documents, tokenHosts);
-  const upkeep = stops.add(startUpkeep(below, documents));
   const alerts = createAlerts({
     self: id,
     control,
     ...documents,
     inspector,
-    pool: poolOfRules(below),
+    pool: overGaps(poolOfRules(below), upkeep.losses),
     explain: query.explain,
     evaluates,
     tokenHosts,
@@ -132,13 +134,18 @@ function documentsOf({ base, cluster, status }: Below) {
   return { state: cluster.control.state, change, caughtUp, clock, warn, slackMs: () => cluster.directory.slackMs() };
 }
 
-function startRemoteWrite({ base: { broker }, cluster, storage }: Below, documents: DocumentPorts) {
+function startRemoteWrite(
+  { base: { broker }, cluster, storage }: Below,
+  documents: DocumentPorts,
+  isHeld: () => boolean,
+) {
   if (broker.remoteWrite === undefined) return null;
   return createRemoteWrite({
     target: broker.remoteWrite,
     directory: cluster.directory,
     readers: storage.readers,
     history: storage.history,
+    isHeld,
     ...documents,
     inspector: broker.inspector,
     random: broker.random.fork('remote-write'),
@@ -168,7 +175,7 @@ function startChecksAndTargets({ base, cluster, storage, query }: Below, documen
 }
 
 function startUpkeep({ base, cluster, storage, query }: Below, documents: DocumentPorts) {
-  const { id, noteFile, hostSleeps = false, identity, say } = base.broker;
+  const { id, noteFile, hostSleeps = false, identity, say, history, clock } = base.broker;
   const { control, directory } = cluster;
   return createUpkeep({
     ...documents,
@@ -180,7 +187,8 @@ function startUpkeep({ base, cluster, storage, query }: Below, documents: Docume
     hasLeader: () => control.raft.status.leader !== null,
     noteFile,
     shards: directory.shards,
-    changes: merge(control.changes, directory.changes),
+    hasExpired: (timeMs) => history !== undefined && hasExpired(history, timeMs, clock),
+    changes: merge(control.changes, control.raft.statusChanges, directory.changes),
     cluster: () => identity.identity.cluster,
     reporting: () => storage.ingest.logAgents().map(({ hostId }) => hostId),
     pool: createLocalPool(query.service),

@@ -79,7 +79,7 @@ function startAnswers({ base, cluster, storage }: Below, above: Upcalls) {
     files: storage.history,
     admit: guard.admit,
     redis: storage.redis.reads,
-    published: broker.redis?.aggregates ?? null,
+    published: storage.redis.aggregates,
   });
   const reader = withLosses(stores, losses);
 

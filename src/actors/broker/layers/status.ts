@@ -47,7 +47,7 @@ export function startStatus(below: Below, above: Upcalls) {
     links: links.status,
     overloaded: () => overload.trouble().overloaded,
     doubtedClocks: () => overload.trouble().doubtedClocks,
-    historyStatus: overload.historyStatus,
+    otherFields: () => ({ ...overload.historyStatus(), ...(above.alerts().upkeep.isHeld() && { isHeld: true }) }),
   });
   const admin = createAdminService({
     control,

@@ -38,7 +38,8 @@ export function startStorage(below: Below, above: Upcalls) {
   const { ingest, pacing } = startSessions(below, steps, refusals, above);
   const history = stops.add(startHistory(below, readers));
   const { samples, imports } = startIntakes(below, ingest, history, refusals, above);
-  const redis = createBrokerStorage({ ...broker, redis: broker.redis ?? null, directory, readers });
+  const isHeld = () => above.alerts().upkeep.isHeld();
+  const redis = createBrokerStorage({ ...broker, redis: broker.redis ?? null, directory, readers, isHeld });
   stops.add(laterRedis.set(redis));
   seriesMemory.intake = samples.known;
 

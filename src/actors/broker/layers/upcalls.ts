@@ -48,8 +48,8 @@ export interface Upcalls {
     readonly names: Pick<Names, 'place'>;
     /** Prometheus's API lists the targets. */
     readonly targets: Pick<Targets, 'list'>;
-    /** The answer to a query names the losses of samples that somebody has accepted. */
-    readonly upkeep: Pick<Upkeep, 'losses'>;
+    /** The answer to a query names what a restore has lost. While a restored cluster is held, its status says so, and it leaves Redis alone. */
+    readonly upkeep: Pick<Upkeep, 'losses' | 'isHeld'>;
   };
   /** A peer may refuse a connection because this broker was removed from the cluster. */
   readonly membership: () => ClusterUpkeep;

@@ -39,7 +39,8 @@ export interface ClusterViewPorts {
   readonly links: () => LinkStatus[];
   readonly overloaded: () => readonly BrokerId[];
   readonly doubtedClocks: () => readonly BrokerId[];
-  readonly historyStatus: () => HistoryStatus;
+  /** The fields that other parts of the broker know. */
+  readonly otherFields: () => HistoryStatus & Pick<ClusterStatus, 'isHeld'>;
 }
 
 export type HistoryStatus = Pick<ClusterStatus, 'missingHistory'>;
@@ -62,7 +63,7 @@ export function createClusterView({
   links,
   overloaded,
   doubtedClocks,
-  historyStatus,
+  otherFields,
 }: ClusterViewPorts): ClusterView {
   /** The role of a broker in the control group, as far as this broker knows. */
   function roleOf(id: BrokerId): string {
@@ -149,7 +150,7 @@ export function createClusterView({
           .slice(-EVENTS_SHOWN)
           .map(({ atMs, subject, state, message }) => ({ atMs, subject, state, message })),
         ...(fullDisks.length === 0 ? {} : { fullDisks }),
-        ...historyStatus(),
+        ...otherFields(),
         ringVersion: layouts.current.version,
         formats: formats(),
         ...(history?.retention ? { retention: shownRetention(history.retention, history.usage()) } : {}),

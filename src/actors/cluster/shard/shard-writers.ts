@@ -31,6 +31,8 @@ export interface ShardWritersPorts<Writer> {
   readonly readers: ShardReaders;
   readonly clock: Clock;
   readonly pollMs: Millis;
+  /** True while a restored cluster may be a trial. No shard has a writer then, so each continues later from its position. */
+  readonly isHeld?: () => boolean;
   readonly open: (shard: Shard, cluster: ClusterId) => Writer;
 }
 
@@ -54,13 +56,14 @@ export function createShardWriters<Writer extends LedShardWriter>({
   clock,
   pollMs,
   open,
+  isHeld = () => false,
 }: ShardWritersPorts<Writer>): ShardWriters<Writer> {
   const writers = new Map<ShardId, Writer>();
   let rowsOfClosedWriters = 0;
 
-  const isLed = ({ raft }: Shard): boolean => raft.status.role === 'leader' && raft.status.serving;
+  const mayWrite = ({ raft }: Shard): boolean => raft.status.role === 'leader' && raft.status.serving && !isHeld();
   const isCurrent = (id: ShardId, { shard, term }: Writer): boolean =>
-    directory.shards.get(id) === shard && isLed(shard) && shard.raft.status.term === term;
+    directory.shards.get(id) === shard && mayWrite(shard) && shard.raft.status.term === term;
 
   function drop(id: ShardId, writer: Writer): void {
     writer.stop();
@@ -72,7 +75,7 @@ export function createShardWriters<Writer extends LedShardWriter>({
     const { clusterId: cluster, shards } = directory;
     if (cluster === null) return;
     for (const [id, writer] of writers) if (!isCurrent(id, writer)) drop(id, writer);
-    for (const [id, shard] of shards) if (!writers.has(id) && isLed(shard)) writers.set(id, open(shard, cluster));
+    for (const [id, shard] of shards) if (!writers.has(id) && mayWrite(shard)) writers.set(id, open(shard, cluster));
   }
 
   const subscription = consume(directory.changes, updateWriters);

@@ -23,7 +23,7 @@ export interface RemoteWriteTarget {
 }
 
 export interface RemoteWritePorts
-  extends Pick<ShardWritersPorts<LedShardWriter>, 'directory' | 'readers'>,
+  extends Pick<ShardWritersPorts<LedShardWriter>, 'directory' | 'readers' | 'isHeld'>,
     Pick<RemoteWriterPorts, 'history' | 'caughtUp' | 'clock' | 'random' | 'inspector' | 'warn'> {
   readonly target: RemoteWriteTarget;
   readonly state: Pick<ControlState, 'documents'>;

@@ -13,6 +13,7 @@ import type { HttpReply } from '../../base/api/http-route.ts';
 import type { QueryPool } from '../../base/api/query-client.ts';
 import type { Json } from '../../base/api/table/json.ts';
 import type { RouteKey } from '../../base/api/table/routes.ts';
+import { overGaps } from '../../query/queries/over-gaps.ts';
 import { type CheckHistory, readHistory } from '../checks/check-history.ts';
 
 export interface StatusPorts {
@@ -88,10 +89,17 @@ export function createStatusCache(ports: StatusPorts): StatusCache {
     copy = { pages: new Map(pages.map((page) => [page.name, page])), histories, updatedMs: Math.floor(clock.now()) };
   });
 
+  // A gap shows as a time without results. Visitors need no notice about it for months.
+  const pool = overGaps(ports.pool, async () => {
+    const call = { method: 'GET', body: undefined } as const;
+    const reply = await ports.ask('GET /api/v1/upkeep', '/api/v1/upkeep', call).catch(() => null);
+    return (reply?.body as Partial<Json<'Upkeep'>> | undefined)?.losses ?? [];
+  });
+
   const history = createRefresh('the history of the status pages', ports, async () => {
     for (const [name, createdMs] of listed) {
       const now = Math.floor(clock.now());
-      histories.set(name, await readHistory(ports.pool, { name, createdMs }, now, histories.get(name)));
+      histories.set(name, await readHistory(pool, { name, createdMs }, now, histories.get(name)));
       copy &&= { ...copy };
     }
   });

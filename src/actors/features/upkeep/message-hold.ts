@@ -1,12 +1,19 @@
-// Keeps a restored cluster from sending messages, because the restore may be a trial beside the real cluster. The hold ends for good when an
-// agent that the backup knows reports, or when an admin confirms.
+// The hold of a restored cluster. The restore may be a trial beside the real cluster, so it writes to no other system by itself. The hold ends
+// for good when an agent that the backup knows reports, or when an admin confirms.
+//
+// Whatever writes to another system without being asked must go by `isHeld`, and must keep its place meanwhile:
+//
+//   messages and heartbeats     alerts/create-alerts.ts, transports/notifications/watch-main-thread.ts
+//   remote write, Redis         cluster/shard/shard-writers.ts, storage/redis/broker-storage.ts
+//   nightly backups             cli/manage/backup/nightly.ts, by the note
+//   renewal of a certificate    dashboard/renewal.ts, by the API
 //
 // Invariant: the hold also counts without a quorum. A broker then has only the state of its last snapshot, which may be from before the hold
 // began or ended. So it notes both in a file, and `vedette restore` writes the first note.
 import type { Observable } from 'rxjs';
 import type { ControlState } from '../../../core/features/control/control-state.ts';
 import type { ClusterId, Millis } from '../../../core/base/ids.ts';
-import { HOLD_TEXT, messageHoldKind } from '../../../core/features/upkeep/recovery.ts';
+import { HOLD_ADVICE, HOLD_TEXT, messageHoldKind } from '../../../core/features/upkeep/recovery.ts';
 import { consume } from '../../../streams/channel.ts';
 import { poll } from '../../../streams/time/poll.ts';
 import type { QueryPool } from '../../base/api/query-client.ts';
@@ -14,6 +21,9 @@ import type { OpenNoteFile } from '../../base/stores/note-file.ts';
 import { type DocumentPorts, openStore } from '../../cluster/control/document-store.ts';
 
 export const MESSAGES_NOTE = 'messages';
+
+/** For commands, which cannot open the log of a running broker. */
+export const isNotedAsHeld = (noteFile: OpenNoteFile): boolean => noteFile(MESSAGES_NOTE).read()?.['isHeld'] === true;
 
 export interface MessageHolder {
   isHeld(): boolean;
@@ -54,7 +64,7 @@ export function holdMessages(ports: MessageHoldPorts): MessageHolder {
     if (held !== (noted === true)) {
       noted = held;
       file?.write({ isHeld: held });
-      if (!held) ports.say('messages are no longer held');
+      if (!held) ports.say('the hold after the restore has ended');
     }
     if (held) looking ??= begin();
     else looking?.stop();
@@ -62,7 +72,7 @@ export function holdMessages(ports: MessageHoldPorts): MessageHolder {
   }
 
   function begin() {
-    warn(HOLD_TEXT);
+    warn(`${HOLD_TEXT}. ${HOLD_ADVICE}`);
     // If a round fails, the next one tries again.
     return poll(clock, { everyMs: LOOK_EVERY_MS }, () => lookForAgents().catch(() => {}));
   }
@@ -77,7 +87,7 @@ export function holdMessages(ports: MessageHoldPorts): MessageHolder {
       const firstSeenMs = Number(firstSeen?.seconds ?? 0) * 1000 + (firstSeen?.nanos ?? 0) / 1e6;
       if (firstSeenMs > savedMs) newcomers.add(hostId ?? '');
       if (firstSeenMs === 0 || firstSeenMs > savedMs) continue;
-      await ports.audit(`began to send messages after a restore, because ${hostId} reports`);
+      await ports.audit(`ended the hold after a restore, because ${hostId} reports`);
       await release();
       return;
     }

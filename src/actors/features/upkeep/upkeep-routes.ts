@@ -1,6 +1,7 @@
 // The routes by which dashboards and backups report, and by which people read their state.
 import { parseHostName } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
+import { OPEN_END } from '../../../core/features/upkeep/recovery.ts';
 import { backupProblems, isAnswering } from '../../../core/features/upkeep/reports.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
 import { changed, type Route } from '../../base/api/http-route.ts';
@@ -30,8 +31,12 @@ export function upkeepRoutes(upkeep: Upkeep, clock: Clock): Route[] {
           problem: problems.get(broker) ?? '',
         })),
         lastOutage: upkeep.lastOutage() ?? null,
-        holdsMessages: upkeep.holdsMessages(),
-        losses: upkeep.losses().map((loss) => ({ ...loss, shards: [...loss.shards] })),
+        holdsMessages: upkeep.isHeld(),
+        losses: upkeep.losses().map(({ shards, fromMs, toMs }) => ({
+          shards: [...shards],
+          fromMs,
+          toMs: toMs === OPEN_END ? Math.max(fromMs, Math.floor(now)) : toMs,
+        })),
         ...completeness,
       };
     }),
@@ -45,7 +50,7 @@ export function upkeepRoutes(upkeep: Upkeep, clock: Clock): Route[] {
       return {};
     }),
     route('DELETE /api/v1/upkeep/message-hold', async () =>
-      changed({}, (await upkeep.releaseMessages()) ? 'began to send messages after a restore' : null),
+      changed({}, (await upkeep.endHold()) ? 'ended the hold after a restore' : null),
     ),
     route('PUT /api/v1/upkeep/backups/{id}', async ({ params: { id }, body }) => {
       const { event, directory, problem = '', lacks = [] } = body;

@@ -23,6 +23,7 @@ import {
   openStore,
 } from '../../cluster/control/document-store.ts';
 import { type HoldingsPorts, keepHoldings } from './holdings.ts';
+import { endLosses } from './loss-ends.ts';
 import { holdMessages, type MessageHoldPorts } from './message-hold.ts';
 import { type OutagePorts, watchOutages } from './outage-watch.ts';
 
@@ -31,8 +32,8 @@ export interface UpkeepState {
   /** Those of the brokers that are members. */
   backups(): ReadonlyMap<string, ScheduledBackup>;
   lastOutage(): Outage | undefined;
-  /** True while a restored cluster may be a trial (message-hold.ts). */
-  holdsMessages(): boolean;
+  /** True while a restored cluster may be a trial, and must write to no other system (message-hold.ts). */
+  isHeld(): boolean;
 }
 
 /** Promises reject only with a VedetteError. */
@@ -44,8 +45,8 @@ export interface Upkeep extends UpkeepState {
   reportBackup(broker: string, report: BackupReport): Promise<void>;
   forgetBackup(broker: string): Promise<void>;
   losses(): readonly Loss[];
-  /** Resolves to false if messages were not held. */
-  releaseMessages(): Promise<boolean>;
+  /** Resolves to false if there was no hold. */
+  endHold(): Promise<boolean>;
   stop(): void;
 }
 
@@ -79,11 +80,12 @@ export function createUpkeep(ports: UpkeepPorts): Upkeep {
     record: (outage) => outages.write(LAST, outage),
   });
   const holdings = keepHoldings(ports);
+  const ends = endLosses(ports, holdings.named);
   const hold = holdMessages(ports);
   return {
     losses: holdings.losses,
-    holdsMessages: hold.isHeld,
-    releaseMessages: hold.release,
+    isHeld: hold.isHeld,
+    endHold: hold.release,
     dashboards: dashboards.all,
     backups: () => new Map([...backups.all()].filter(([broker]) => isMember(broker))),
     lastOutage,
@@ -107,7 +109,7 @@ export function createUpkeep(ports: UpkeepPorts): Upkeep {
       await removeIfThere(backups, broker);
     },
     stop() {
-      for (const part of [watch, holdings, hold]) part.stop();
+      for (const part of [watch, holdings, ends, hold]) part.stop();
     },
   };
 }

@@ -28,6 +28,7 @@ import type { Directory } from '../../cluster/shard/directory.ts';
 import { createGathering, type Gathered } from '../queries/gather.ts';
 import { missingRows } from '../queries/check-request.ts';
 import { missingReason } from '../queries/list-hosts.ts';
+import { isAboutGap } from '../queries/over-gaps.ts';
 import type { ReachShard } from '../queries/reach-shard.ts';
 import type { Reader } from '../reader/reader.ts';
 import { maySelectAlerts, selectAlerts } from './alert-series.ts';
@@ -134,11 +135,6 @@ export interface PromqlPorts extends StepCachePorts, Pick<ReadShardsPorts, 'name
   readonly losses?: () => readonly Loss[];
 }
 
-/** Rules go on over a short loss, as they do over an outage. Otherwise one with a window of a month would rest for a month. */
-const isAboutShortLoss = ({ message }: Warning, losses: readonly Loss[] = []): boolean =>
-  losses.some(({ fromMs, toMs }) => fromMs > 0 && message === missingRows(toMs)) &&
-  !losses.some(({ fromMs, toMs }) => fromMs === 0 && message === missingRows(toMs));
-
 /** Alerts and recorded samples cannot carry a warning, so the log has it, once for each query. */
 function createEstimateLog(ports: PromqlPorts): (text: string, warnings: readonly Warning[]) => void {
   const estimatedRules = new Set<string>();
@@ -214,7 +210,9 @@ export function createPromql(ports: PromqlPorts): Promql {
         select({ ...next.value, mayReuse }, signal, warnings),
         isRule ? [] : derivedHint(next.value, (derived) => select(derived, signal, warnings)),
       ]);
-      warnings.push(...found.warnings.filter((one) => !isRule || !isAboutShortLoss(one, ports.losses?.())), ...hints);
+      const { fromMs } = spanOf(next.value);
+      const counts = ({ message }: Warning) => !isRule || !isAboutGap(message, fromMs, ports.losses?.() ?? []);
+      warnings.push(...found.warnings.filter(counts), ...hints);
       series = found.value;
       if (maySelectAlerts(next.value))
         series = series.concat(

@@ -1,4 +1,4 @@
-// Adds the losses that somebody has accepted to every result of a reader. A shard that was restored empty does not know of them itself.
+// Adds the losses of restores and recoveries to every result of a reader. A shard that was restored empty does not know of them itself.
 import type { Millis } from '../../../core/base/ids.ts';
 import { type Loss, lostThrough } from '../../../core/features/upkeep/recovery.ts';
 import { later } from './find-series.ts';

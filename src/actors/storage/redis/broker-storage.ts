@@ -7,6 +7,7 @@ import type { Directory } from '../../cluster/shard/directory.ts';
 import type { ShardReaders } from '../../cluster/shard/shard-readers.ts';
 import type { Redis } from './open-redis.ts';
 import type { PoolFigures } from './pool.ts';
+import type { PublishedAggregates } from './published-aggregates.ts';
 import { createRowWriters } from './row-writers.ts';
 import { createRedisReads, type RedisReads } from './redis-reads.ts';
 import type { ActorPorts } from '../../../streams/actor-ports.ts';
@@ -17,6 +18,8 @@ export interface BrokerStoragePorts extends ActorPorts {
   readonly log: { readonly full: boolean };
   readonly directory: Directory;
   readonly readers: ShardReaders;
+  /** True while a restored cluster may be a trial. */
+  readonly isHeld: () => boolean;
   readonly warn: (message: string) => void;
 }
 
@@ -38,6 +41,8 @@ export interface BrokerStorage {
   figures(): StorageFigures | null;
   /** Null if all queries are answered from the broker's own rows. */
   readonly reads: RedisReads | null;
+  /** Null if there is no additional storage. */
+  readonly aggregates: PublishedAggregates | null;
   /** As `ShardWriter.indexOf`; null if this broker does not write the shard. */
   indexOf(shard: ShardId, host: HostId): LogIndex | null;
   stop(): void;
@@ -48,12 +53,12 @@ const LATE_MS = 3_000;
 const REPORT_EVERY_MS = 1_000;
 
 export function createBrokerStorage(ports: BrokerStoragePorts): BrokerStorage {
-  const { redis, log, directory, readers, clock, random, inspector, warn } = ports;
+  const { redis, log, directory, readers, isHeld, clock, random, inspector, warn } = ports;
   const ownProblem = (): string =>
     log.full ? 'the disk is full or read-only, or the log has reached its limit: writes are refused' : '';
   if (redis === null) {
     const status = (): StorageStatus => statusOf('embedded', ownProblem());
-    return { status, figures: () => null, reads: null, indexOf: () => null, stop: () => {} };
+    return { status, figures: () => null, reads: null, aggregates: null, indexOf: () => null, stop: () => {} };
   }
 
   const { store, primary, replicas } = redis;
@@ -62,6 +67,7 @@ export function createBrokerStorage(ports: BrokerStoragePorts): BrokerStorage {
   const writers = createRowWriters({
     directory,
     readers,
+    isHeld,
     store,
     ttlMs,
     clock,
@@ -96,7 +102,8 @@ export function createBrokerStorage(ports: BrokerStoragePorts): BrokerStorage {
       lagMs: writers.isLagKnown() ? writers.lagMs() : Number.NaN,
       memoryShare: redis.memory.share,
     }),
-    reads,
+    reads: reads && unlessHeld(reads, isHeld),
+    aggregates: { put: (request, result) => (isHeld() ? undefined : redis.aggregates.put(request, result)) },
     indexOf: (shard, host) => writers.writerOf(shard)?.indexOf(host) ?? null,
     stop() {
       reportTimer.cancel();
@@ -105,6 +112,18 @@ export function createBrokerStorage(ports: BrokerStoragePorts): BrokerStorage {
     },
   };
 }
+
+/** During a hold, the rows in Redis may be those of the real cluster, and the cache of results would write there. */
+const unlessHeld = (reads: RedisReads, isHeld: () => boolean): RedisReads => ({
+  ...reads,
+  rows: async (...query) => (isHeld() ? null : reads.rows(...query)),
+  hosts: async (...query) => (isHeld() ? null : reads.hosts(...query)),
+  results: {
+    put: (bytes) => (isHeld() ? '' : reads.results.put(bytes)),
+    get: async (id) => (id === '' ? null : reads.results.get(id)),
+    remove: (id) => (id === '' ? undefined : reads.results.remove(id)),
+  },
+});
 
 const statusOf = (kind: string, reason: string): StorageStatus => ({
   kind,

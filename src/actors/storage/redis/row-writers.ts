@@ -8,7 +8,8 @@ import { createRowEncoder } from './row-json.ts';
 import type { RowStore } from './row-store.ts';
 import { createShardWriter, type ShardWriter } from './shard-writer.ts';
 
-export interface RowWritersPorts extends Pick<ShardWritersPorts<ShardWriter>, 'directory' | 'readers' | 'clock'> {
+export interface RowWritersPorts
+  extends Pick<ShardWritersPorts<ShardWriter>, 'directory' | 'readers' | 'clock' | 'isHeld'> {
   readonly store: RowStore;
   readonly ttlMs: Millis;
   readonly random: Random;

@@ -127,6 +127,7 @@ export function statusFromProto(status: vedette.v1.ClusterStatus): ClusterStatus
     })),
     ...(status.overloaded.length === 0 ? {} : { overloaded: status.overloaded }),
     ...(status.doubtedClocks.length === 0 ? {} : { doubtedClocks: status.doubtedClocks }),
+    ...(status.isHeld && { isHeld: true }),
     storage: storageFromProto(status.storage),
     events: status.events.map(({ atMs, subject, state, message }) => ({
       atMs: atMs ?? 0,

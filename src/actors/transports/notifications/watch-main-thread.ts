@@ -76,7 +76,7 @@ export function watchMainThread({ self, identity, log, clock, warn }: WatchPorts
   const others = (): string[] =>
     Object.entries(identity.identity.memberList.members).flatMap(([id, at]) => (id === self ? [] : at));
 
-  function start({ documents, alerts, upkeep: { holdsMessages } }: Parameters<MainThreadWatch['start']>[0]): void {
+  function start({ documents, alerts, upkeep: { isHeld } }: Parameters<MainThreadWatch['start']>[0]): void {
     // The alerts warn of a receiver that cannot be read.
     const receivers = openStore(receiverKind, { ...documents, warn: () => {} });
     /** A broker without receivers needs none. */
@@ -94,7 +94,7 @@ export function watchMainThread({ self, identity, log, clock, warn }: WatchPorts
     });
 
     function showLife(): void {
-      const listOf = ({ name }: { name: string }) => (holdsMessages() ? NONE : documents.state.documents.all(name));
+      const listOf = ({ name }: { name: string }) => (isHeld() ? NONE : documents.state.documents.all(name));
       const lists = [receiverKind, silenceKind, routeTreeKind].map(listOf);
       if (thread === undefined && lists[0]?.length === 0) return;
       const prepared = preparation.current();

@@ -75,7 +75,12 @@ export function domainSettingsOf(values: Values): DomainSettings | null {
 }
 
 /** @param listen the address for browsers. */
-export async function startDomain(settings: DomainSettings, listen: string, clock: Clock): Promise<Domain> {
+export async function startDomain(
+  settings: DomainSettings,
+  listen: string,
+  clock: Clock,
+  isHeld: () => Promise<boolean>,
+): Promise<Domain> {
   const { domain, directoryUrl, address, directory } = settings;
   const challenges = new Map<string, string>();
   const { origin } = toUrl(`https://${domain}:${splitAddress(listen).port}`);
@@ -87,7 +92,7 @@ export async function startDomain(settings: DomainSettings, listen: string, cloc
   await listenForChallenges().catch((error: unknown) => warn(`--acme-listen: ${describeError(error)}`));
   const store = openCertificateStore(directory, { domain, directoryUrl, challenges });
   const renew = () => listenForChallenges().then(store.renew);
-  const renewal = keepRenewed({ domain, stored: store.read(), renew, clock, say, warn });
+  const renewal = keepRenewed({ domain, stored: store.read(), renew, isHeld, clock, say, warn });
   return {
     contextFor: (name) => (name.toLowerCase() === domain ? renewal.current()?.context : undefined),
     report: renewal.report,

@@ -7,13 +7,13 @@ import { describeError, invalidArgument } from '../../../core/base/errors.ts';
 import type { GroupId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { sizeText } from '../../../core/base/text/units.ts';
-import { lossText } from '../../../core/features/upkeep/recovery.ts';
+import { HOLD_ADVICE, HOLD_TEXT, isGap, lossText } from '../../../core/features/upkeep/recovery.ts';
 import { createRealClock } from '../../../streams/time/real-clock.ts';
 import type { Command, Values } from '../../common/flags.ts';
 import { hint } from '../../common/process/process.ts';
 import { openProgress } from '../../common/print/progress.ts';
 import { brokerDataOf, installedBroker } from '../../install/installed.ts';
-import { holdingsIn } from '../../common/local-holdings.ts';
+import { holdingsIn, isHeldIn } from '../../common/local-holdings.ts';
 import { bucketAt, isBucket, KEEP_PASSPHRASE, passphraseNeedsBucket, secretsOf } from './bucket/access.ts';
 import { archiveOf, claim } from './bucket/archive.ts';
 import { pruneBucket, saveMakingRoom } from './bucket/prune.ts';
@@ -70,6 +70,7 @@ async function runBackup(values: Values): Promise<number> {
   if (target === undefined)
     return runNightly(values, (nightly) => (isBucket(nightly.directory) ? saveToBucket : saveToDisk)(values, nightly));
   const { problems, lacks } = await save(values, target, target);
+  if (isHeldIn(brokerDataOf(values))) hint(`warning: ${HOLD_TEXT}. ${HOLD_ADVICE}`);
   // The copy is kept: it is better than none.
   for (const problem of problems) hint(`vedette: ${problem}`);
   return failsAsPartial(values, lacks) || problems.length > 0 ? 1 : 0;
@@ -142,7 +143,9 @@ async function save(values: Values, target: string, shown: string, send?: Send):
     const about = { savedAt, broker, cluster: copy.plan.cluster };
     const opened = (path: string) => direct.get(path) ?? openFile(target, path);
     const saved = await (send?.(about, pathsIn(target).map(opened), problems) ?? writeManifest(target, about));
-    const losses = Object.values(holdingsIn(target).losses).map((loss) => `accepted: ${lossText(loss)}`);
+    const losses = Object.values(holdingsIn(target).losses).map(
+      (loss) => `${isGap(loss) ? 'from before a restore or a recovery' : 'accepted'}: ${lossText(loss)}`,
+    );
     const result = {
       problems,
       ...saved,

@@ -6,12 +6,15 @@ import { once } from 'node:events';
 import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { describeError, invalidArgument } from '../../../core/base/errors.ts';
+import { describeError, failedPrecondition, invalidArgument } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { hideSecrets } from '../../../core/base/net/secrets.ts';
 import { parseCount } from '../../../core/base/text/units.ts';
+import { HOLD_ADVICE } from '../../../core/features/upkeep/recovery.ts';
 import type { Flags, Values } from '../../common/flags.ts';
+import { isHeldIn } from '../../common/local-holdings.ts';
 import { hint } from '../../common/process/process.ts';
+import { brokerDataOf } from '../../install/installed.ts';
 import { isInstalledAs } from '../../install/paths.ts';
 import { reportBackup } from '../../install/tell-brokers.ts';
 import { bucketFlags, isBucket, parseBucket } from './bucket/access.ts';
@@ -34,6 +37,9 @@ export const nightlyFlags: Flags = {
 
 /** The backup has failed, and the broker knows. The unit counts this as a success, so that `unit-failed` does not tell of it again. */
 export const REPORTED_FAILURE = 4;
+
+/** The place, its old backups and the command of --after may be those of the real cluster. */
+const HELD = `no backup was made, because the cluster was held after a restore. ${HOLD_ADVICE}. Then run the backup again`;
 
 const TIME = /^\d{4}-\d\d-\d\dT\d{6}Z-/;
 
@@ -132,7 +138,8 @@ export async function runNightly(values: Values, saveNext: (nightly: Nightly) =>
   const { directory, command } = nightly;
   const isWatched = isInstalledAs('backup', values);
   const hasAnswered = isWatched && (await reportBackup({ event: 'started', directory }));
-  const { problems, lacks } = await saveNext(nightly)
+  const isHeld = isHeldIn(brokerDataOf(values));
+  const { problems, lacks } = await (isHeld ? Promise.reject(failedPrecondition('to', HELD)) : saveNext(nightly))
     .then(async (saved): Promise<Outcome> => {
       const afterwards = command === undefined ? [] : await runCommand(command, saved.place);
       return { problems: [...saved.problems, ...afterwards], lacks: saved.lacks };
@@ -142,7 +149,8 @@ export async function runNightly(values: Values, saveNext: (nightly: Nightly) =>
   const isReported =
     isWatched &&
     (await reportBackup({ event: 'ended', directory, problem: problems.join('; '), lacks: [...lacks] }, hasAnswered));
-  if (problems.length > 0) return isReported ? REPORTED_FAILURE : 1;
+  // A cluster that is held can tell nobody, so the unit must fail.
+  if (problems.length > 0) return isReported && !isHeld ? REPORTED_FAILURE : 1;
   // The cluster knows what the installed backups of all brokers have, and alerts if none has some shard.
   return !isReported && failsAsPartial(values, lacks) ? 1 : 0;
 }

@@ -6,7 +6,8 @@
 //   1. All brokers of the new cluster take a group from the same backup, and add the same entries. So their logs are equal, although they
 //      do not talk to each other.
 //   2. The id of such a cluster is a hash of all that decides this. Brokers that were restored differently refuse each other.
-//   3. Each of them finds the same losses, because it looks for all shards, and not only for its own.
+//   3. Each of them finds the same losses, because it looks for all shards, and not only for its own. The time since a backup has no end yet,
+//      so it goes only into holdings.json. The first leader records it (actors/features/upkeep/loss-ends.ts).
 //   4. identity.json is written last. No broker starts with a log but without that file, so none starts with half of the data.
 import { createHash } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';
@@ -17,9 +18,15 @@ import { openLog } from '../../../actors/base/stores/log/create-log-store.ts';
 import { type Identity, saveIdentity } from '../../../actors/base/stores/identity.ts';
 import type { BrokerLog, LogEntry, LogWrite } from '../../../actors/base/stores/log/log-store.ts';
 import { MESSAGES_NOTE } from '../../../actors/features/upkeep/message-hold.ts';
-import { createControlState, encodeControlEntry } from '../../../core/features/control/control-state.ts';
-import { lossesOf } from '../../../core/features/upkeep/recovery.ts';
+import {
+  type ControlChange,
+  type ControlState,
+  createControlState,
+  encodeControlEntry,
+} from '../../../core/features/control/control-state.ts';
+import { type Losses, lossesOf, OPEN_END } from '../../../core/features/upkeep/recovery.ts';
 import { asBlockName } from '../../../core/migrations/parquet-names.ts';
+import { migratePosition } from '../../../core/migrations/positions.ts';
 import { shortList } from '../../../core/base/text/units.ts';
 import { VedetteError } from '../../../core/base/errors.ts';
 import { parseHistoryFile } from '../../../core/data/history/files.ts';
@@ -51,12 +58,13 @@ export interface Rebuilt {
   readonly sources: ReadonlyMap<GroupId, Backup>;
   /** The zones of the old brokers, by which the shards are placed. Empty for a single broker. */
   readonly zones: ReadonlyMap<string, string>;
-  /** By the names of their documents. */
-  readonly losses: Remains['losses'];
+  readonly losses: Losses;
 }
 
 type Write = (change: LogWrite) => Promise<void>;
 
+/** Raise it when a restore writes other entries than before. Brokers that different versions have restored then refuse each other. */
+const METHOD = 2;
 const READ_BYTES = 4 * 1024 * 1024;
 /** The backups of several brokers count as one moment if they are this close. */
 const TOGETHER_MS = 5 * 60_000;
@@ -128,10 +136,12 @@ async function withCopy<Result>(
 
 async function writeGroups(order: Rebuild, first: OpenCopy, write: Write): Promise<Rebuilt & { index: LogIndex }> {
   const { backups, self, members } = order;
-  const { cluster, zones, voters, entriesWith } = await planCluster(order, first);
+  const state = await stateIn(first);
+  const { cluster, zones, voters, entriesWith } = planCluster(order, state);
   const isOwn = (group: GroupId) => voters.get(group)?.includes(self) === true;
   /** For all groups, also those of other brokers. */
   const found = new Map<GroupId, Backup>();
+  const lastIndexes = new Map<GroupId, LogIndex>();
   const lacking = ({ plan }: OpenCopy) => plan.groups.filter(({ group }) => !found.has(group));
   let control = first.plan.groups[0] as SoleVoter;
 
@@ -139,6 +149,7 @@ async function writeGroups(order: Rebuild, first: OpenCopy, write: Write): Promi
     for (const stored of groups) {
       const { group, mustDiscardLog } = stored;
       found.set(group, backup);
+      lastIndexes.set(group, stored.index);
       if (!isOwn(group)) continue;
       // A history that is ahead of its log would skip new entries. Only a single broker can make up for that (raft/start.ts).
       if ((mustDiscardLog || hasLaterHistory(backup, stored)) && Object.keys(members).length > 1)
@@ -161,12 +172,19 @@ async function writeGroups(order: Rebuild, first: OpenCopy, write: Write): Promi
   const incomplete = lacking(first);
   if (!order.acceptsLoss) refuseLoss(incomplete, found);
   const savedMs = Math.max(...backups.map(({ savedAt }) => Date.parse(savedAt)));
-  const losses = { ...lossesOf(shardsAmong(incomplete), 0, savedMs), ...lossesOfOlder(found, savedMs) };
+  const losses = lossesOf(shardsAmong(incomplete), 0, savedMs);
   await take(backups[0], first, incomplete);
-  const change = control.write(entriesWith({ losses, hold: { savedMs } }), voters.get('control'));
+  const entries = entriesWith({ losses, hold: { savedMs } }, positionsWithin(lastIndexes, state));
+  const change = control.write(entries, voters.get('control'));
   await write(change);
   const sources = new Map([...found].filter(([group]) => isOwn(group)));
-  return { cluster, zones, sources, losses, index: change.entries.at(-1)?.index ?? 0 };
+  return {
+    cluster,
+    zones,
+    sources,
+    losses: { ...losses, ...gapsSince(found, cluster) },
+    index: change.entries.at(-1)?.index ?? 0,
+  };
 }
 
 /** The history files of a group that were damaged or lost when it was saved, unless an admin had accepted that. */
@@ -196,25 +214,37 @@ function refuseLoss(incomplete: readonly SoleVoter[], found: ReadonlyMap<GroupId
   );
 }
 
-/** A shard from an older backup than the newest lacks the time between them. */
-function lossesOfOlder(found: ReadonlyMap<GroupId, Backup>, newestMs: number): Remains['losses'] {
-  const older = new Set([...found.values()].filter(({ savedAt }) => Date.parse(savedAt) < newestMs - TOGETHER_MS));
-  const all = Array.from(older, (backup) => {
+/** Each shard lacks the time since its own backup. */
+function gapsSince(found: ReadonlyMap<GroupId, Backup>, cluster: ClusterId): Losses {
+  const all = Array.from(new Set(found.values()), (backup) => {
     const groups = [...found].flatMap(([group, source]) => (source === backup ? { group } : []));
-    return Object.entries(lossesOf(shardsAmong(groups), Date.parse(backup.savedAt), newestMs));
+    return Object.values(lossesOf(shardsAmong(groups), Date.parse(backup.savedAt), OPEN_END));
   });
-  return Object.fromEntries(all.flat());
+  // With the new id in their names, a second restore of the same moment does not get the end of the first.
+  return Object.fromEntries(all.flat().map((loss) => [`${cluster}-${loss.shards[0]}`, loss]));
+}
+
+/** Remote write may have been further in a shard than the backup of that shard. It would skip the new entries up to there. */
+export function positionsWithin(
+  lastIndexes: ReadonlyMap<GroupId, LogIndex>,
+  { documents }: ControlState,
+): ControlChange[] {
+  return documents.all('position').flatMap((document) => {
+    const [index, coveredMs] = migratePosition(JSON.parse(document.body) as Parameters<typeof migratePosition>[0]);
+    const last = lastIndexes.get(document.name.split(' ').at(-1) as GroupId) ?? index;
+    return index <= last ? [] : { documentChanged: { ...document, body: JSON.stringify([last, coveredMs]) } };
+  });
 }
 
 /** Places the shards as the running cluster will, so that none moves afterwards. The entries are for the control group. */
-async function planCluster({ backups, identity, members }: Rebuild, first: OpenCopy) {
+function planCluster({ backups, identity, members }: Rebuild, state: ControlState) {
   const { founding } = identity;
   const brokers = Object.keys(members).sort() as BrokerId[];
   const isAlone = brokers.length === 1;
-  const zones = isAlone ? new Map<BrokerId, string>() : await zonesIn(first);
+  const zones = new Map(isAlone ? [] : Array.from(state.brokers, ([id, { zone }]) => [id, zone]));
   const { replicas } = computeLayout({ ...founding, brokers, zones, version: 1 });
   const facts = brokers.map((id) => ({ brokerId: id, grpcAddress: members[id] ?? '', zone: zones.get(id) ?? '' }));
-  const hash = createHash('sha256').update(JSON.stringify([facts, replicas]));
+  const hash = createHash('sha256').update(JSON.stringify([METHOD, facts, replicas]));
   for (const { savedAt, files } of backups) hash.update(savedAt + files.map(({ sha256 }) => sha256).join());
   const cluster = (isAlone ? randomName(8) : hash.digest('hex').slice(0, 16)) as ClusterId;
   const stampMs = isAlone ? Date.now() : Date.parse(backups[0].savedAt);
@@ -229,19 +259,19 @@ async function planCluster({ backups, identity, members }: Rebuild, first: OpenC
       ['control', brokers],
       ...replicas.map((ids, shard) => [shardGroup(shard), ids.toSorted()] as const),
     ]),
-    entriesWith: (remains: Remains) => [
+    entriesWith: (remains: Remains, more: readonly ControlChange[]) => [
       ...recoveryEntries(founding, { ...facts[0], clusterId: cluster }, stampMs, remains),
-      ...changes.map((change) => encodeControlEntry({ stampMs, ...change })),
+      ...[...changes, ...more].map((change) => encodeControlEntry({ stampMs, ...change })),
     ],
   };
 }
 
-async function zonesIn({ recovery, plan }: OpenCopy): Promise<Map<BrokerId, string>> {
+async function stateIn({ recovery, plan }: OpenCopy): Promise<ControlState> {
   const { certainIndex, index: last } = plan.groups[0] as SoleVoter;
   const state = createControlState(plan.controlSnapshot);
   for await (const entries of entriesIn(recovery.log, 'control', certainIndex + 1, last))
     for (const { index, kind, payload } of entries) if (kind === 'data') state.apply(index, payload);
-  return new Map(Array.from(state.brokers, ([id, { zone }]) => [id, zone]));
+  return state;
 }
 
 async function* entriesIn(log: BrokerLog, group: GroupId, first: LogIndex, last: LogIndex) {

@@ -10,7 +10,8 @@ import { invalidArgument } from '../../../core/base/errors.ts';
 import { parseBrokerId } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { parseAddress, parsePeers } from '../../../core/base/text/units.ts';
-import { CONFIRM_COMMAND, lossText } from '../../../core/features/upkeep/recovery.ts';
+import { isAheadOf } from '../../../core/base/trusted-time.ts';
+import { HOLD_ADVICE, lossText } from '../../../core/features/upkeep/recovery.ts';
 import { checkFree } from '../../common/process/check-free.ts';
 import type { Command, Values } from '../../common/flags.ts';
 import type { RetentionTexts } from '../../run/broker/last-retention.ts';
@@ -58,7 +59,7 @@ export const restoreCommand: Command = {
   run: runRestore,
 };
 
-const HOLD_LINE = `It sends no messages until an agent of the backup reports, or an admin confirms on the first page of the dashboard, or with: ${CONFIRM_COMMAND}`;
+const HOLD_LINE = `It sends no messages until an agent of the backup reports, or an admin confirms. Nightly backups, remote write and the copy in Redis wait, too. ${HOLD_ADVICE}`;
 
 async function runRestore(values: Values): Promise<number> {
   if (values.words.length === 0)
@@ -144,6 +145,10 @@ function resultLines({ backups, identity, self, members, target }: Rebuild, rebu
       lines.push(`The backup of ${backup.broker} had problems. --list shows earlier ones, and --as-of takes one`);
   }
   for (const loss of Object.values(losses)) lines.push(`From now on, answers say that ${lossText(loss)}`);
+  if (isAheadOf(Date.parse(first.savedAt), Date.now()))
+    lines.push(
+      "The backup is newer than this server's time. If this clock is wrong, set it. If the old one was, answers cannot say what is lost",
+    );
   const withoutZone = Object.keys(members).filter((id) => !zones.get(id));
   if (withoutZone.length > 0 && [...zones.values()].some(Boolean))
     lines.push(`The backup has no zone for ${withoutZone.join(', ')}. Shards move when all brokers have a --zone`);

@@ -37,7 +37,7 @@ export function saveSettings(backup: string): string[] {
 
 /**
  * Leaves out the addresses that only the old server has, and the name of its agent. Under that name, the agent of a trial would end the
- * hold on messages.
+ * hold.
  */
 export function forThisHost({
   advertise: _grpc,

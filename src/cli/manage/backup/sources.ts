@@ -40,7 +40,7 @@ async function openLists(values: Values) {
 
 async function backupsInBucket(values: Values): Promise<Backup[]> {
   const { archive, lists } = await openLists(values);
-  return newestBackups(archive, lists, hint).catch((error: unknown) => {
+  return newestBackups(archive, lists).catch((error: unknown) => {
     if (!isLoss(error)) throw error;
     throw new VedetteError('DATA_LOSS', `${describeError(error)}. Use an earlier backup, with --as-of`);
   });

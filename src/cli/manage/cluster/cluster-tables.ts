@@ -7,6 +7,7 @@ import { limits } from '../../../core/base/limits.ts';
 import { shortList } from '../../../core/base/text/units.ts';
 import { overloadText } from '../../common/print/overload-text.ts';
 import { paintFor, type Style } from '../../common/print/paint.ts';
+import { HOLD_ADVICE, HOLD_TEXT } from '../../../core/features/upkeep/recovery.ts';
 import { cell, table } from '../../common/print/table.ts';
 
 const paint = paintFor(process.stdout);
@@ -36,7 +37,11 @@ export function statusScreen(status: ClusterStatus): string {
     cell(zone || '–'),
   ]);
   const titles = ['broker', 'link', 'control', 'membership', 'leads', 'replicas', 'gRPC', 'HTTP', 'zone'];
-  return `${head}\n\n${table(titles, rows)}\n${shardsLine(shards)}${overloadLine(status)}${clocksLine(status)}${movesLine(shards)}${fullDisksLine(status)}${repairLines(brokers)}${historyLines(status)}${formatsLine(status)}${expiryLine(status)}`;
+  return `${head}\n\n${table(titles, rows)}\n${shardsLine(shards)}${holdLine(status)}${overloadLine(status)}${clocksLine(status)}${movesLine(shards)}${fullDisksLine(status)}${repairLines(brokers)}${historyLines(status)}${formatsLine(status)}${expiryLine(status)}`;
+}
+
+function holdLine({ isHeld }: ClusterStatus): string {
+  return isHeld ? paint('yellow', `${HOLD_TEXT}. ${HOLD_ADVICE}\n`) : '';
 }
 
 function clocksLine({ doubtedClocks = [] }: ClusterStatus): string {

@@ -35,8 +35,6 @@ export const upkeep = {
     readBackBytes: 256 * MIB,
     /** The list of the files of a backup in a bucket. It takes about 250 bytes for each file. A backup with a longer list fails. */
     objectBytesMax: 256 * MIB,
-    /** A restored cluster deletes no backup of the former one that is younger than this. */
-    formerKeptMs: 7 * 24 * HOUR,
     /** Requests that run at the same time. */
     requestsAtOnce: 4,
     /** A request may take this long, plus the time for its bytes at this speed. */

@@ -29,7 +29,8 @@ export const upkeep = {
     answer: 'Noted',
   },
   'DELETE /api/v1/upkeep/message-hold': {
-    summary: 'Confirms that a restored cluster is no trial, so that it sends messages.',
+    summary:
+      'Confirms that a restored cluster is no trial, so that its messages, nightly backups, remote write and copy in Redis go on.',
     at: 'forwarded',
     access: 'admin',
     answer: 'Noted',

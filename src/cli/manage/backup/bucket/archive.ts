@@ -136,12 +136,11 @@ export async function claim(archive: Archive, owner: Owner): Promise<boolean> {
   if (!isProven && problem !== null) throw problem;
   if (!isProven && lists.length > 0)
     throw refused(`the backups in ${bucket.name} are of another cluster, or were made with another --passphrase-file`);
-  // A restore that was only a trial must not push out the backups of the real cluster.
-  const ownFirst = lists.findLast((list) => list.cluster === owner.cluster);
-  const ofFormer = lists.find((list) => owner.formerly.some((id) => id === list.cluster));
-  if (ownFirst !== undefined && ofFormer !== undefined && ofFormer.time > ownFirst.time)
+  // Two running clusters would prune each other's backups.
+  const former = owner.formerly.find((id) => id === lists[0]?.cluster);
+  if (former !== undefined && lists.some((list) => list.cluster === owner.cluster))
     throw refused(
-      `this cluster was restored from ${ofFormer.cluster}, which has made backups in ${bucket.name} since. Use another prefix`,
+      `this cluster was restored from ${former}, which still makes backups in ${bucket.name}. Use another prefix`,
     );
   if (head !== null && problem === null) return false;
   await bucket.put(HEAD, Buffer.from(`${JSON.stringify({ format: FORMAT, cluster, check: checkOf(cipher) })}\n`));

@@ -17,16 +17,7 @@ export async function backupIn(archive: Archive, list: ListName): Promise<Backup
 }
 
 /** The newest backup of each broker of the newest cluster, the best first. One with problems ranks as if it were a day older. */
-export async function newestBackups(
-  archive: Archive,
-  lists: readonly ListName[],
-  say: (text: string) => void,
-): Promise<Backup[]> {
-  const other = lists.find(({ cluster }) => cluster !== lists[0]?.cluster);
-  if (other !== undefined)
-    say(
-      `The newest backup is of cluster ${lists[0]?.cluster}. If that was only a trial, take cluster ${other.cluster} with --as-of ${other.time}`,
-    );
+export async function newestBackups(archive: Archive, lists: readonly ListName[]): Promise<Backup[]> {
   const backups: Backup[] = [];
   for (const list of lists)
     if (list.cluster === lists[0]?.cluster && !backups.some(({ broker }) => broker === list.broker))

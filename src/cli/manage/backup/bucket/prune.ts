@@ -10,25 +10,21 @@ import {
   pieceKey,
   piecesIn,
   readList,
-  timeOf,
   transferEach,
 } from './archive.ts';
 import { isAnotherSaving, type LockPorts, withLock } from './locks.ts';
 
 type PrunePorts = Archive & LockPorts;
 
-const { formerKeptMs, requestsAtOnce } = limits.upkeep.bucket;
+const { requestsAtOnce } = limits.upkeep.bucket;
 
 /** As in a directory, a backup with problems pushes no good one out, and stays only until the next one. */
 async function ownLists({ bucket, owner }: PrunePorts, keep: number) {
   const clusters: readonly string[] = [owner.cluster, ...owner.formerly];
   const own = (await listsIn(bucket)).filter((list) => list.broker === owner.broker && clusters.includes(list.cluster));
   const kept = own.filter(({ isComplete }) => isComplete).slice(0, keep);
-  // The restore may have been a trial, beside a cluster that still needs its backups.
-  const isSpared = (list: ListName): boolean =>
-    list.cluster !== owner.cluster && timeOf(own[0] ?? list) - timeOf(list) < formerKeptMs;
   const older = own.slice(1);
-  return { kept, older, surplus: older.filter((list) => !kept.includes(list) && !isSpared(list)) };
+  return { kept, older, surplus: older.filter((list) => !kept.includes(list)) };
 }
 
 /** @param older this broker's lists, without the newest. */

@@ -75,6 +75,10 @@ const ClusterStatus = z.object({
     .array(text)
     .exactOptional()
     .describe('The brokers whose work keeps waiting for the processor. Missing if there are none.'),
+  isHeld: z
+    .boolean()
+    .exactOptional()
+    .describe('True while a restored cluster may be a trial, and writes to no other system.'),
   doubtedClocks: z
     .array(text)
     .exactOptional()

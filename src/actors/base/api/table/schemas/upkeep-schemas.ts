@@ -41,7 +41,10 @@ export const upkeepSchemas = {
       }),
     ),
     lastOutage: z.object({ fromMs: time, toMs: time }).nullable().describe('The last time in which no broker ran.'),
-    holdsMessages: z.boolean().exactOptional().describe('True while a restored cluster sends no messages.'),
+    holdsMessages: z
+      .boolean()
+      .exactOptional()
+      .describe('True while a restored cluster holds its messages, and all else that it writes to other systems.'),
     losses: z
       .array(z.object({ shards: z.array(z.number()), fromMs: time, toMs: time }))
       .exactOptional()
