@@ -8,7 +8,7 @@ import { SeriesStore } from '../../actors/cluster/shard/series/series-store.ts';
 import { cached } from '../../core/base/cached.ts';
 import type { Decimals } from '../../core/base/text/decimals.ts';
 import type { SeriesDefinition } from '../../core/data/model/frame.ts';
-import { sourceOf } from '../../core/data/host-figures/sources.ts';
+import { mayHaveSource, sourceOf } from '../../core/data/host-figures/sources.ts';
 import { type HostMetric, hostMetrics } from '../../core/data/model/host-metrics.ts';
 import type { Millis } from '../../core/base/ids.ts';
 import { limits } from '../../core/base/limits.ts';
@@ -20,6 +20,8 @@ import { hostIdFrom } from '../../core/data/protocols/reported-series.ts';
 import { timeAt } from '../../core/data/series/sample-record.ts';
 import { continued, type Sample, type Stored } from './stored-counters.ts';
 import type { Labels } from './systems.ts';
+import { byHostLabel } from '../../core/data/prometheus/host-label.ts';
+import { instanceName } from '../../core/base/instances.ts';
 
 interface Computed extends HostSeries {
   /** As in `Stored`. */
@@ -41,10 +43,13 @@ export class ImportFigures {
 
   /** Returns a function that takes the samples of a series; null if no figure needs them. */
   inputOf(labels: Labels): ((time: Millis, value: number) => void) | null {
-    if (!labels['instance'] || sourceOf(labels['__name__'] ?? '') === null) return null;
+    const name = labels['__name__'] ?? '';
+    if (!mayHaveSource(name)) return null;
     const { host, series } = fromPromqlLabels(labels);
-    const stored = this.#store.seriesOf(this.#store.hostOf(hostIdFrom(host)), series);
-    this.instances.add(host);
+    const placed = host === '' ? byHostLabel(series) : { host: hostIdFrom(host), series };
+    if (placed === null || sourceOf(name, placed.series.labels) === null) return null;
+    const stored = this.#store.seriesOf(this.#store.hostOf(placed.host), placed.series);
+    this.instances.add(instanceName(placed.host));
     return (time, value) => void (time < this.#untilMs && this.#store.addSample(stored, time, value));
   }
 

@@ -32,6 +32,7 @@ import { type EvidenceEvent, evidenceMachine, type EvidenceSnapshot } from '../.
 import type { Clock } from '../../../streams/time/clock.ts';
 import { runMachine, type Running } from '../../../streams/charts/run-machine.ts';
 import type { Reading } from '../read/reading.ts';
+import { INSTANCE_MARK } from '../../../core/data/prometheus/host-label.ts';
 
 type Facts = Description &
   Pick<
@@ -248,7 +249,8 @@ export function watchAlert(
 
 /** An alert for a whole host has no labels of its own, but silences and receivers see those of its series. */
 function seriesLabelsOf(series: readonly SeriesValue[]): Labels {
-  const { [VERBATIM]: _, alertname: __, ...all } = joinLabels(series.map(({ labels }) => labels));
+  const joined = joinLabels(series.map(({ labels }) => labels));
+  const { [VERBATIM]: _, [INSTANCE_MARK]: __, alertname: ___, ...all } = joined;
   const { labelLengthMax } = limits.jobs;
   // The last value stands for those that are cut, so that no silence of the first ones covers the alert.
   const cut = (text: string) =>

@@ -17,6 +17,7 @@ import type { AlertContext } from '../context.ts';
 import { resultSeries, seriesAt } from './promql-values.ts';
 import { ruleSamples, samplesBySeries } from './rule-samples.ts';
 import { escapeRegExp } from '../../../core/base/text/escapes.ts';
+import { INSTANCE_MARK } from '../../../core/data/prometheus/host-label.ts';
 
 export type TrackPorts = Pick<AlertContext, 'promql' | 'pool' | 'clock'>;
 export type SourcePorts = TrackPorts & Pick<AlertContext, 'list'>;
@@ -194,6 +195,7 @@ export async function failedAt(ports: TrackPorts, atMs: Millis): Promise<Labels[
 
 /** The tracks of all series of each job. Use it only for named instances. */
 export function jobTracksOf(ports: TrackPorts, scope: Scope): Promise<Track[]> {
-  const all = selectorText([{ label: '__name__', op: '!~', value: COMPUTED }], scope);
+  const anyMark: Matcher = { label: INSTANCE_MARK, op: '=~', value: '.*' };
+  const all = selectorText([{ label: '__name__', op: '!~', value: COMPUTED }, anyMark], scope);
   return queryTracks(ports, `max by (instance, job) (timestamp(${all}))`, scope);
 }

@@ -129,6 +129,7 @@ function startIntakes(
     shardOf: (host) => directory.shardOf(host),
     intern: schemas.intern,
     random: broker.random.fork('protocols'),
+    holdsHostLabels: () => !control.features.has('release-0.8'),
   };
   const writers: WriterPorts = { hostAt: router.hostAt, place: (...asked) => above.alerts().names.place(...asked) };
   const namesSenders = () => control.features.has('release-0.8');

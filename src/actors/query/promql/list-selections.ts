@@ -16,6 +16,10 @@ export const isLabelList = ({ fn, parameters }: Selection): boolean => fn === 's
 export const listedLabel = ({ parameters, matchers }: Selection): string | null =>
   parameters[0] === VALUES ? (matchers.at(-1)?.label ?? null) : null;
 
+/** The matchers that the user has written. */
+export const ownMatchers = (selection: Selection): Selection['matchers'] =>
+  listedLabel(selection) === null ? selection.matchers : selection.matchers.slice(0, -1);
+
 /** True if one series of each metric is enough. */
 export const listsMetrics = (selection: Selection): boolean =>
   isLabelList(selection) && listedLabel(selection) === '__name__';

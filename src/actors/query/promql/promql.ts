@@ -21,7 +21,7 @@ import type { Loss } from '../../../core/features/upkeep/recovery.ts';
 import { estimatesIn, isMissingData, type Warning } from '../../../core/data/promql/warnings.ts';
 import { durationText } from '../../../core/base/text/units.ts';
 import type { Work } from '../../../core/base/work.ts';
-import { runWork, withDeadline } from '../../../streams/run-work.ts';
+import { createPace, type Pace, runWork, withDeadline } from '../../../streams/run-work.ts';
 import { createQueryQueue } from '../../../streams/concurrency.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
 import type { Directory } from '../../cluster/shard/directory.ts';
@@ -36,6 +36,7 @@ import { derivedHint } from './derived-hint.ts';
 import { hintAtNatives, isForHint } from './missed-natives.ts';
 import { createReadShards, type ReadShardsPorts } from './read-shards.ts';
 import { createStepCache, type StepCache, type StepCachePorts } from './step-cache.ts';
+import { joinMoved } from '../../../core/data/promql/join-moved.ts';
 
 export interface PromqlRange {
   readonly startMs: Millis;
@@ -125,6 +126,30 @@ function warningsOf({ partials, missing, unconfirmed }: Gathered<FoundSeries>): 
   return warnings;
 }
 
+/** The series of a selection. One that has moved to its host takes further selections. */
+async function gatherJoined(
+  selection: Selection,
+  gather: (selection: Selection, warnings: readonly Warning[]) => Promise<Gathered<FoundSeries>>,
+  pace: Pace,
+): Promise<{ series: readonly SelectedSeries[]; warnings: Warning[] }> {
+  const seriesOf = ({ partials }: Gathered<FoundSeries>) => partials.flatMap(({ series }) => series);
+  const gathered = await gather(selection, []);
+  const warnings = warningsOf(gathered);
+  if (!gathered.partials.some(({ mayHaveMoved }) => mayHaveMoved)) return { series: seriesOf(gathered), warnings };
+  const joining = joinMoved(selection, seriesOf(gathered));
+  for (let next = joining.next([]); ; ) {
+    if (next.done === true) return { series: next.value, warnings };
+    if (typeof next.value === 'number') {
+      await pace(next.value);
+      next = joining.next([]);
+      continue;
+    }
+    const further = await gather(next.value, warnings);
+    warnings.push(...warningsOf(further).filter((one) => !warnings.some(({ message }) => message === one.message)));
+    next = joining.next(seriesOf(further));
+  }
+}
+
 export interface PromqlPorts extends StepCachePorts, Pick<ReadShardsPorts, 'names'> {
   readonly directory: Directory;
   readonly clock: Clock;
@@ -169,12 +194,13 @@ export function createPromql(ports: PromqlPorts): Promql {
 
   /** @param before the warnings of the query so far. If each selector waited for the same missing leader, the query would time out. */
   async function select(selection: Selection, signal: AbortSignal, before: readonly Warning[]) {
-    const gathered = await gathering.gather(selection, true, signal, !before.some(isMissingData));
-    const series = gathered.partials.flatMap((partial) => partial.series);
+    const gather = (one: Selection, warned: readonly Warning[]) =>
+      gathering.gather(one, true, signal, ![...before, ...warned].some(isMissingData));
+    const { series, warnings } = await gatherJoined(selection, gather, createPace(clock, signal));
     // The order decides ties of `topk`. It must not depend on which steps were kept.
     const needsOrder = selection.steps.count > 1 && series.length > 1;
     const value = needsOrder ? await runWork(sortedByLabels(series), clock, signal) : series;
-    return { value, warnings: warningsOf(gathered) };
+    return { value, warnings };
   }
 
   function limited<T>(

@@ -7,7 +7,7 @@ import type { HostId, Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { firstAtLeast } from '../../../core/data/history/series-runs.ts';
 import { partOf } from '../../../core/data/histograms/parts.ts';
-import { selectSeries } from '../../../core/data/prometheus/selector.ts';
+import { type SeriesSelector, selectSeries } from '../../../core/data/prometheus/selector.ts';
 import { instanceOf } from '../../../core/data/prometheus/series.ts';
 import type { FoundSeries } from '../../../core/data/promql/codec.ts';
 import type { SelectedSeries } from '../../../core/data/promql/evaluate.ts';
@@ -38,6 +38,16 @@ import { GUESS_LEAD_MS, rangeOf, samplesFor, selectSummarized } from './thinning
 import { addWholeSeries } from './whole-series.ts';
 import { cutText } from '../../../core/base/text/cut-text.ts';
 import type { HostNames } from '../../../core/features/names/host-names.ts';
+import {
+  asSent,
+  forMarked,
+  isMarked,
+  namesHost,
+  namesMark,
+  UNMARKED,
+} from '../../../core/data/prometheus/host-label.ts';
+import { NO_HOST } from '../../../core/base/instances.ts';
+import type { Matcher } from '../../../core/data/promql/syntax.ts';
 
 /** Rows go on leaving memory while a query pauses. */
 const EVICTION_MARGIN_MS = 1_000;
@@ -71,10 +81,41 @@ export function createReadShards(ports: ReadShardsPorts): ReadShards {
 function createReadOnce({ clock, reader, names }: ReadShardsPorts): ReadShards {
   return async (shards, selection, signal) => {
     const pace = createPace(clock, signal);
-    const selector = await runPaced(selectSeries(selection.matchers), pace);
-    const request = { shards, selection, selector, reader, names, pace, signal, now: clock.now() };
-    if (isLabelList(selection)) return { ...(await readLabelList(request)), mayKeep: false, cost: NO_COST };
-    return (await readInParts(request)) ?? (await readSteps(request)) ?? readWithHistograms(request);
+    const now = clock.now();
+    async function read(selector: SeriesSelector): Promise<ShardsResult> {
+      const request = { shards, selection, selector, reader, names, pace, signal, now };
+      if (isLabelList(selection)) return { ...(await readLabelList(request)), mayKeep: false, cost: NO_COST };
+      return (await readInParts(request)) ?? (await readSteps(request)) ?? readWithHistograms(request);
+    }
+    const { own, marked } = await runPaced(selectorsOf(selection.matchers), pace);
+    const found = await read(own);
+    return marked === null ? found : together(found, await read(marked));
+  };
+}
+
+/**
+ * The stores match `instance` with the host of a series, but a marked series has no such label (core/data/prometheus/host-label.ts). So a
+ * selector that tests the label leaves these out. If it accepts a missing label, `marked` finds them at all hosts.
+ */
+function* selectorsOf(matchers: readonly Matcher[]): Work<{ own: SeriesSelector; marked: SeriesSelector | null }> {
+  const testsInstance = matchers.some(
+    ({ label, op, value }) => label === 'instance' && (op !== '=~' || value !== '.*'),
+  );
+  if (!testsInstance || namesMark(matchers)) return { own: yield* selectSeries(matchers), marked: null };
+  const own = yield* selectSeries([UNMARKED, ...matchers]);
+  const acceptsNone = (yield* own.learnHosts([NO_HOST])).length > 0;
+  return { own, marked: acceptsNone ? yield* selectSeries(forMarked(matchers)) : null };
+}
+
+function together(a: ShardsResult, b: ShardsResult): ShardsResult {
+  const missing = [a, b].flatMap(({ missingThroughMs }) => missingThroughMs ?? []);
+  return {
+    ...a,
+    series: a.series.concat(b.series),
+    missingThroughMs: missing.length === 0 ? null : Math.max(...missing),
+    isThinned: a.isThinned || b.isThinned,
+    mayKeep: a.mayKeep && b.mayKeep,
+    cost: { samples: a.cost.samples + b.cost.samples, longest: Math.max(a.cost.longest, b.cost.longest) },
   };
 }
 
@@ -128,7 +169,8 @@ async function readSteps(request: HostSeriesRequest, prefersFiles = false): Prom
   const isThinned = ofHosts.isEstimate || read.isEstimate?.() === true;
   const isExact = missingThroughMs === null && !isThinned;
   const mayKeep = isExact && results.mayKeep() && !(await runPaced(matchesEither(selector), pace));
-  return { series: await runPaced(results.series(), pace), missingThroughMs, isThinned, mayKeep, cost: results.cost };
+  const series = await runPaced(results.series(), pace);
+  return { series, missingThroughMs, isThinned, mayKeep, cost: results.cost, mayHaveMoved: results.mayHaveMoved() };
 }
 
 async function readWithHistograms(request: HostSeriesRequest): Promise<ShardsResult> {
@@ -142,7 +184,9 @@ async function readWithHistograms(request: HostSeriesRequest): Promise<ShardsRes
   const ofHosts = await addHostSeries(request, results);
   const { missingThroughMs, isEstimate } = await addWholeSeries(request, results);
   const series = await runPaced(results.series(), pace);
-  return { series, missingThroughMs, isThinned: ofHosts.isEstimate || isEstimate, mayKeep: false, cost: results.cost };
+  const isThinned = ofHosts.isEstimate || isEstimate;
+  const mayHaveMoved = results.mayHaveMoved();
+  return { series, missingThroughMs, isThinned, mayKeep: false, cost: results.cost, mayHaveMoved };
 }
 
 const NO_COST = { samples: 0, longest: 0 };
@@ -188,6 +232,7 @@ interface CollectedResults extends Results, Pick<ShardsResult, 'cost'> {
   addWindows(series: HostWindows): number;
   series(): Work<SelectedSeries[]>;
   mayKeep(): boolean;
+  mayHaveMoved(): boolean;
 }
 
 function createResults(selection: Selection, lastRowTime: (host: HostId) => Millis): CollectedResults {
@@ -204,11 +249,31 @@ function createResults(selection: Selection, lastRowTime: (host: HostId) => Mill
   let scratch: Selected | undefined;
   const cost = { ...NO_COST };
   let mayKeep = selection.mayReuse === true;
+  let mayHaveMoved = false;
+  const showsStored = namesMark(selection.matchers);
   const into = () => (groups === null ? undefined : (scratch ??= noValues(steps)));
 
   function countSamples(count: number): void {
     cost.samples += count;
     cost.longest = Math.max(cost.longest, count);
+  }
+
+  /** Calls `add` with the host and the labels that the query sees. */
+  function addAsSent<T>(
+    add: (host: HostId, labels: Labels, item: T) => void,
+    host: HostId,
+    labels: Labels,
+    item: T,
+  ): void {
+    if (showsStored) return add(host, labels, item);
+    mayHaveMoved ||= host === NO_HOST && namesHost(labels['__name__'] ?? '', labels);
+    return isMarked(labels) ? add(NO_HOST, asSent(labels), item) : add(host, labels, item);
+  }
+
+  function addWhole(host: HostId, labels: Labels, samples: Omit<SelectedSeries, 'labels'>): void {
+    series = found.push({ labels: { ...labels, ...instanceOf(host) }, ...samples });
+    values += samples.values.length;
+    holdHistograms(histogramsSize(samples));
   }
 
   function addSelected(host: HostId, labels: Labels, selected: Selected | null): void {
@@ -231,7 +296,8 @@ function createResults(selection: Selection, lastRowTime: (host: HostId) => Mill
   return {
     listsOnly: selection.fn === 'series',
     cost,
-    mayKeep: () => mayKeep,
+    mayKeep: () => mayKeep && !mayHaveMoved,
+    mayHaveMoved: () => mayHaveMoved,
     hold(samples) {
       cost.samples += samples;
       checkLimits();
@@ -241,7 +307,7 @@ function createResults(selection: Selection, lastRowTime: (host: HostId) => Mill
     },
     addWindows({ host, labels, windows, samples }) {
       countSamples(samples);
-      addSelected(host, labels, selectWindows(windows, selection, into()));
+      addAsSent(addSelected, host, labels, selectWindows(windows, selection, into()));
       checkLimits();
       return 100 + 5 * steps.count;
     },
@@ -251,12 +317,10 @@ function createResults(selection: Selection, lastRowTime: (host: HostId) => Mill
         const withEnds =
           isInstant(fn) && all.ends === undefined ? { ...all, ends: endsOf(all.times, lastRowTime(host)) } : all;
         if (withEnds !== all) mayKeep &&= endsFollowFromWindows(all.times, selection, GUESS_LEAD_MS);
-        addSelected(host, labels, yield* selectSummarized(withEnds, selection, into()));
+        addAsSent(addSelected, host, labels, yield* selectSummarized(withEnds, selection, into()));
       } else {
         const one = samplesFrom(all, fn === 'series' ? all.times.length : firstAtLeast(all.times, startMs));
-        series = found.push({ labels: { ...labels, ...instanceOf(host) }, ...one });
-        values += one.values.length;
-        holdHistograms(histogramsSize(one));
+        addAsSent(addWhole, host, labels, one);
         yield 100 + one.values.length;
       }
       checkLimits();

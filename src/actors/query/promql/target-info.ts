@@ -1,6 +1,6 @@
 // The `target_info` that vedette makes up: 1, with the labels of a host or a target, as Prometheus has for OpenTelemetry's resources. Queries
 // join it: x * on (instance) group_left (zone) target_info. It has the current labels, even for old samples. A source without an agent has it
-// only while no other program reports one for it.
+// only while no other program reports one for it, and only if it sends the label `instance`.
 //
 // Invariant: a query gets it only by its name, and only for the times at which its source reported. So `absent({instance="x"})` works.
 import { cached } from '../../../core/base/cached.ts';
@@ -21,6 +21,8 @@ import type { HostSeriesRequest } from './host-series.ts';
 import { listsMetrics } from './list-selections.ts';
 import type { Results } from './read-shards.ts';
 import { rangeOf, samplesFor } from './thinning.ts';
+import { MARKED, UNMARKED } from '../../../core/data/prometheus/host-label.ts';
+import { instanceName } from '../../../core/base/instances.ts';
 
 const INFO = { __name__: 'target_info' };
 /** As far as PromQL looks back for a sample. */
@@ -60,7 +62,7 @@ export async function addTargetInfo(
   let isEstimate = false;
   for (const names of SIGNS_OF_LIFE) {
     const known = new Set<string>(reported.keys());
-    const ofNames = await runPaced(selectSeries(withName(request, '=~', names)), pace);
+    const ofNames = await runPaced(selectSeries([UNMARKED, ...withName(request, '=~', names)]), pace);
     const hosts = (host: string) => !known.has(host) && ofNames.hosts(host) && infoOf(host as HostId) !== null;
     const read = await reader.samples(shards, { selector: { ...ofNames, hosts }, signal, ...needed }, pace);
     for await (const batch of read.batches)
@@ -127,19 +129,35 @@ async function infosFor(request: HostSeriesRequest): Promise<(host: HostId) => L
 
 /** As in Prometheus, a list may have a series without a sample in its range. */
 async function listInfos(
-  { shards, selector, selection, reader, pace }: HostSeriesRequest,
+  request: HostSeriesRequest,
   infoOf: (host: HostId) => Labels | null,
   results: Results,
 ): Promise<void> {
+  const { shards, selector, selection, reader, pace } = request;
   const none = { times: new Float64Array(0), values: new Float64Array(0) };
+  const unnamed = await withoutInstance(request);
   for (const shard of shards)
     for (const host of await runPaced(selector.learnHosts([...shard.hosts.keys()]), pace)) {
       const info = infoOf(host);
       const hasReported = (reader.newest(shard, host) ?? 0) > rangeOf(selection).startMs - WITHIN_MS;
-      if (info === null || !hasReported) continue;
+      if (info === null || !hasReported || unnamed.has(instanceName(host))) continue;
       await runPaced(results.add(host, info, none), pace);
       if (listsMetrics(selection)) return;
     }
+}
+
+/** The names of the hosts whose series were all sent without `instance`. A made-up series would bring that label into the lists. */
+async function withoutInstance({ shards, selection, reader, pace, signal }: HostSeriesRequest): Promise<Set<string>> {
+  async function hostsWith(mark: Matcher): Promise<string[]> {
+    const selector = await runPaced(selectSeries([mark]), pace);
+    const listed = await reader.labels(shards, { selector, signal, ...rangeOf(selection) }, 'instance', pace);
+    const names: string[] = [];
+    for await (const batch of listed.batches) for (const name of batch) names.push(name);
+    return names;
+  }
+  const names = new Set(await hostsWith(MARKED));
+  if (names.size > 0) for (const name of await hostsWith(UNMARKED)) names.delete(name);
+  return names;
 }
 
 /** The hosts that have a stored `target_info` at the end of the selection. */

@@ -26,7 +26,7 @@ export interface BrokerIntake extends SampleIntake {
 
 export interface BrokerIntakePorts
   extends OldSamplePorts,
-    Pick<SampleIntakePorts, 'writers' | 'definitions' | 'refused' | 'namesSenders'> {
+    Pick<SampleIntakePorts, 'writers' | 'definitions' | 'holdsHostLabels' | 'refused' | 'namesSenders'> {
   readonly address: string;
   readonly router: Gatherer;
   readonly shardOf: (host: HostId) => ShardId;

@@ -1,5 +1,5 @@
 // The HTTP routes for samples from other programs: Prometheus's remote write, and OTLP. They read only the headers.
-import { errorJson, invalidArgument, VedetteError } from '../../../core/base/errors.ts';
+import { errorJson, hasCode, invalidArgument, VedetteError } from '../../../core/base/errors.ts';
 import { opentelemetry, vedette } from '../../../core/data/proto/proto.ts';
 import { type HttpRequest, reply, type Route } from '../../base/api/http-route.ts';
 import { route } from '../../base/api/route.ts';
@@ -44,7 +44,13 @@ export function protocolRoutes(intake: Pick<SampleIntake, 'write'>): Route[] {
     // After these two errors, a sender may try another format, as vmagent does. So they raise no alert.
     const wrongEncoding = encodingError(request.headers, 'snappy');
     if (wrongEncoding !== null) throw wrongEncoding;
-    const answer = await write(remoteWriteFormat(request.headers), request, senderAddressOf(request));
+    const advice = adviceFor(request.headers);
+    const written = write(remoteWriteFormat(request.headers), request, senderAddressOf(request));
+    const answer = await written.catch((error: unknown) => {
+      const isTooLarge = hasCode(error, 'RESOURCE_EXHAUSTED') && error.field === 'body';
+      if (!(error instanceof VedetteError && (isTooLarge || error.code === 'INVALID_ARGUMENT'))) throw error;
+      throw new VedetteError(error.code, error.message + advice, { field: error.field ?? 'body' });
+    });
     // A sender of version 2.0 takes an answer without these for one from a receiver that has not understood it.
     const headers = {
       'X-Prometheus-Remote-Write-Samples-Written': String(answer.stored ?? 0),
@@ -53,11 +59,11 @@ export function protocolRoutes(intake: Pick<SampleIntake, 'write'>): Route[] {
       'X-Prometheus-Remote-Write-Exemplars-Written': String(answer.exemplars ?? 0),
     };
     if (!answer.rejected) return reply({ status: 200, headers, body: {} });
-    // The sender does not repeat a request after this error. It logs the message.
+    // The specification forbids a sender to repeat a request after this error. It logs the message.
     return reply({
       status: 400,
       headers,
-      body: { error: errorJson(invalidArgument('timeseries', problemOf(answer))) },
+      body: { error: errorJson(invalidArgument('timeseries', problemOf(answer) + advice)) },
     });
   });
   return [
@@ -95,6 +101,12 @@ export function otlpAnswer(answer: vedette.v1.IWriteResponse): InstanceType<type
 
 const problemOf = ({ rejected, reason }: vedette.v1.IWriteResponse): string =>
   `${rejected} ${rejected === 1 ? 'sample was' : 'samples were'} not stored: ${reason}. All others were stored`;
+
+/** Telegraf repeats a batch after any error, and newer ones wait behind it. Its users may have changed its User-Agent. */
+const adviceFor = (headers: HttpRequest['headers']): string =>
+  /^(?:Prometheus|vmagent|Alloy|Grafana|OpenTelemetry|otelcol)/i.test(String(headers['user-agent']))
+    ? ''
+    : '. Do not send this request again; in Telegraf, set non_retryable_statuscodes = [400, 413]';
 
 /** The server answers it with 415, after which a sender may try another format. */
 const unsupported = (field: string, message: string): VedetteError =>

@@ -89,6 +89,8 @@ export interface SampleIntakePorts {
   readonly isImport?: boolean;
   /** True if the leaders of the shards keep the senders of OTLP apart. They do not for an import, or while a broker of 0.7.0 may lead. */
   readonly namesSenders?: () => boolean;
+  /** See `SampleBatchPorts`. */
+  readonly holdsHostLabels?: () => boolean;
   /** Is told what is lost for good: not a request that fails with UNAVAILABLE, because its sender tries again. */
   readonly refused?: ((refused: Refused) => void) | undefined;
 }
@@ -122,6 +124,12 @@ const { requestBytesMax, waitingBytesMax, waitingSamplesMax, sweepEveryMs, large
 
 /** `waitingBytesMax` limits the requests that wait. */
 const oneAtATime = () => createQueryQueue({ atOnce: 1, waitingMax: Number.POSITIVE_INFINITY });
+
+/** What depends on the formats that the cluster has turned on so far. */
+const formatsOf = (ports: SampleIntakePorts) => ({
+  namesSenders: ports.namesSenders?.() === true,
+  holdsHostLabels: ports.holdsHostLabels?.(),
+});
 
 export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
   const { sink, hosts, intern, clock, random, isImport, heapBytes = Number.POSITIVE_INFINITY } = ports;
@@ -171,16 +179,7 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
     try {
       const { checkHost, attempt } = request;
       const times = request.times ?? sink.acceptedTimes();
-      const namesSenders = ports.namesSenders?.() === true;
-      const batch = new SampleBatch({
-        blocks,
-        times,
-        checkHost,
-        attempt,
-        newBytesMax,
-        isImport,
-        namesSenders,
-      });
+      const batch = new SampleBatch({ blocks, times, checkHost, attempt, newBytesMax, isImport, ...formatsOf(ports) });
       const sent = await readInTurn(request, batch, own.signal);
       const placing = request.place?.(sent, batch.deltas) ?? null;
       const ids = placing && (await placing);

@@ -13,6 +13,7 @@ import { isSetByRule, TEMPLATE_ERROR } from '../rules/prometheus-templates.ts';
 import type { Rule } from '../rules/rule.ts';
 import { alertText, inParentheses } from '../rules/text.ts';
 import { cutText } from '../../base/text/cut-text.ts';
+import { INSTANCE_MARK } from '../../data/prometheus/host-label.ts';
 
 export type Description = Pick<Alert, 'host' | 'text' | 'labels' | 'annotations' | 'severity'>;
 
@@ -69,7 +70,7 @@ function prometheusText(rule: Rule, owner: string, { labels: all, annotations = 
 function labelsOf(rule: Rule, host: string, series: SeriesValue | undefined): Alert['labels'] {
   if (series === undefined || (rule.promql === '' && (rule.each === 'host' || series.key === ''))) return {};
   // The label `alertname` marks the alerts of Prometheus's rules.
-  const { [VERBATIM]: _, alertname, ...labels } = series.labels;
+  const { [VERBATIM]: _, [INSTANCE_MARK]: __, alertname, ...labels } = series.labels;
   return {
     ...labels,
     ...(alertname !== undefined && { exported_alertname: alertname }),

@@ -14,6 +14,7 @@ import { isServiceDown } from './meaning.ts';
 import type { Rule } from './rule.ts';
 import { cutText } from '../../base/text/cut-text.ts';
 import { PLACEHOLDER, LABEL } from './placeholders.ts';
+import { INSTANCE_MARK, isMarked } from '../../data/prometheus/host-label.ts';
 
 /** The Collector has some of the agent's metrics with these labels. */
 const IN_COLLECTOR: ReadonlyMap<string, string> = new Map([
@@ -144,7 +145,8 @@ export const inParentheses = (text: string): string => (text === '' ? '' : ` (${
 function seriesText(rule: Rule, host: string, labels: SeriesValue['labels'], only: readonly string[]): string {
   const selected = splitSelectors(rule.metric).length > 1 ? [] : parseSelector(rule.metric).labels;
   const isImplied = (name: string, value: string) =>
-    ['instance', VERBATIM].includes(name) ||
+    ['instance', VERBATIM, INSTANCE_MARK].includes(name) ||
+    (name === 'host' && isMarked(labels)) ||
     host.includes(`${name}=${value}`) ||
     selected.some(([label, pattern]) => label === name && pattern === value);
   const shortened = (name: string) => (rule.promql === '' ? /[^.]*(?=(?:\.name|\.id)?$)/.exec(name)?.[0] : name);

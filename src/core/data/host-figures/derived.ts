@@ -18,7 +18,7 @@ export const AGENT_INFO = 'vedette_agent_info';
 /** The kernel computes the time of the boot from its clock, which may be corrected between two readings. */
 export const BOOT_SLACK_SECONDS = 2;
 
-export type Source = 'node_exporter' | 'windows_exporter' | 'collector';
+export type Source = 'node_exporter' | 'windows_exporter' | 'collector' | 'telegraf';
 
 export const isDerived = ({ labels }: Pick<SeriesDefinition, 'labels'>): boolean => Object.hasOwn(labels, DERIVED_FROM);
 

@@ -22,7 +22,7 @@ const COPIED: readonly string[] = [
   'system.paging.usage',
   'system.filesystem.usage',
 ];
-const OTHER_SOURCES: readonly (Source | '')[] = ['', 'node_exporter', 'windows_exporter'];
+const OTHER_SOURCES: readonly (Source | '')[] = ['', 'node_exporter', 'windows_exporter', 'telegraf'];
 
 const DOUBLED: ReadonlySet<string> = new Set([...SHARES, ...COPIED, 'system.filesystem.utilization']);
 const mayHaveDoubles = (selector: string): boolean => DOUBLED.has(parseSelector(selector).name);

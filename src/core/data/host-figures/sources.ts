@@ -1,20 +1,28 @@
-// The figures of a host, from the series of node_exporter, windows_exporter or the receiver `hostmetrics` of the OpenTelemetry Collector.
+// The figures of a host, from the series of node_exporter, windows_exporter, Telegraf or the receiver `hostmetrics` of the OpenTelemetry Collector.
 // Names are those of PromQL, so it does not matter by which protocol a series came.
-import { cached } from '../../base/cached.ts';
 import { cachedInGuest, shrinkableOf } from '../linux/memory.ts';
-import { isDisk } from '../linux/mounts.ts';
+import { countedDisks, countedInterfaces } from './devices.ts';
+import { cpuFromShares, cpuFromTimes, type Figure, gauges, type Input, type Labels, sums } from './figures.ts';
+import { isMarked } from '../prometheus/host-label.ts';
+import {
+  filesystems,
+  type Inputs,
+  labelOf,
+  load,
+  memoryState,
+  pagingState,
+  swap,
+  traffic,
+  uptime,
+} from './common-figures.ts';
 import type { Source } from './derived.ts';
-import { countedDisks, countedInterfaces, holdsData } from './devices.ts';
-import { cpuFromShares, cpuFromTimes, type Figure, gauges, type Input, type Labels, sums, total } from './figures.ts';
 
-export interface Inputs<In extends Input> {
-  /** The series of a metric that have these labels. */
-  readonly all: (metric: string, labels?: Labels) => readonly In[];
-  readonly newestValue: (input: In) => number;
-}
-
-/** Returns the source whose figures may need a metric. */
-export function sourceOf(metric: string): Source | null {
+/**
+ * Returns the source whose figures may need a metric.
+ * @param labels Telegraf's names are common words, so they count only for a series that is stored by its label `host`.
+ */
+export function sourceOf(metric: string, labels: Labels = {}): Source | null {
+  if (isMarked(labels) && TELEGRAF_METRIC.test(metric)) return 'telegraf';
   if (metric.startsWith('node_')) return NODE_METRIC.test(metric) ? 'node_exporter' : null;
   if (metric.startsWith('windows_')) return WINDOWS_METRIC.test(metric) ? 'windows_exporter' : null;
   return COLLECTOR_METRIC.test(metric) ? 'collector' : null;
@@ -25,115 +33,30 @@ const NODE_METRIC =
 const WINDOWS_METRIC =
   /^windows_(?:cpu_time_total|(?:memory|os|cs|pagefile|logical_disk)_\w+_bytes|logical_disk_readonly|\w+_disk_(?:read|write)_bytes_total|net_bytes_\w+_total|system_\w+_time\w*)$/;
 const COLLECTOR_METRIC = /^system_(?:cpu|memory|paging|filesystem|disk_io|network_io)_/;
+const TELEGRAF_METRIC =
+  /^(?:cpu_usage_(?:idle|iowait)|mem_(?:total|available|used|used_percent|free|buffered|cached)|swap_(?:total|free)|disk_(?:total|used|free|used_percent|inodes_(?:total|used))|diskio_(?:read|write)_bytes|net_bytes_(?:recv|sent)|system_(?:load\d+|uptime|n_cpus))$/;
+
+/** False if no series of this metric has a source. */
+export const mayHaveSource = (metric: string): boolean => sourceOf(metric) !== null || TELEGRAF_METRIC.test(metric);
 
 /** The labels that tell the series of one metric apart. The others, such as `job`, are the same for all series of a scrape. */
-export const DIMENSIONS: ReadonlySet<string> = new Set([
+const DIMENSIONS: ReadonlySet<string> = new Set([
   ...['cpu', 'core', 'mode', 'state', 'device', 'device_error', 'direction', 'master', 'file'],
   ...['mountpoint', 'fstype', 'type', 'volume', 'disk', 'nic'],
   ...['cpu_mode', 'cpu_logical_number', 'system_cpu_state', 'system_cpu_logical_number', 'system_memory_state'],
 ]);
 
+const TELEGRAF_DIMENSIONS: readonly string[] = ['path', 'label', 'interface', 'name', 'serial', 'wwid'];
+
+export const isDimension = (source: Source, label: string): boolean =>
+  DIMENSIONS.has(label) || (source === 'telegraf' && TELEGRAF_DIMENSIONS.includes(label));
+
 /** A figure has no inputs if the host lacks its series. If two figures have the same metric, the first one counts. */
 export function figuresOf<In extends Input>(source: Source, inputs: Inputs<In>): Figure<In>[] {
-  const figures = { node_exporter: node, windows_exporter: windows, collector }[source](inputs);
+  const figures = { node_exporter: node, windows_exporter: windows, collector, telegraf }[source](inputs);
   // Load alone does not make an exporter of hosts.
   const isExporter = figures.some(({ inputs: { length }, outputs }) => length > 0 && !outputs[0]?.[0].includes('load'));
   return isExporter ? figures.filter(({ inputs: { length } }) => length > 0) : [];
-}
-
-const memoryState = (state: string): Labels => ({ 'system.memory.state': state });
-const pagingState = (state: string): Labels => ({ 'system.paging.state': state });
-const labelOf = (input: Input, name: string): string => input.labels[name] ?? '';
-
-const load = <In extends Input>(of: (minutes: number) => In | undefined): Figure<In> =>
-  gauges({ one: of(1), five: of(5), fifteen: of(15) }, [
-    ['system.cpu.load_average.1m', ({ one }) => one],
-    ['system.cpu.load_average.5m', ({ five }) => five],
-    ['system.cpu.load_average.15m', ({ fifteen }) => fifteen],
-  ]);
-
-const uptime = <In extends Input>(boot: In | undefined): Figure<In> =>
-  gauges({ boot }, [['system.uptime', ({ boot: seconds }, timeMs) => Math.max(0, timeMs / 1000 - seconds)]]);
-
-const swap = <In extends Input>(sizes: readonly In[], frees: readonly In[]): Figure<In> =>
-  sums({ size: sizes, free: frees }, [
-    ['system.paging.usage', ({ size, free }) => size - free, pagingState('used')],
-    ['system.paging.usage', ({ free }) => free, pagingState('free')],
-    ['system.paging.utilization', ({ size, free }) => (size === 0 ? 0 : 1 - free / size)],
-  ]);
-
-function traffic<In extends Input>(
-  kind: 'network' | 'disk',
-  directions: Readonly<Record<string, readonly In[]>>,
-  label: string,
-  counted: (names: readonly string[]) => readonly string[],
-): Figure<In>[] {
-  const all = Object.values(directions).flat();
-  const names = new Set(counted([...new Set(all.map((input) => labelOf(input, label)))]));
-  return Object.entries(directions).map(([direction, inputs]) =>
-    total(
-      inputs.filter((input) => names.has(labelOf(input, label))),
-      [`system.${kind}.host.io`, { [`${kind}.io.direction`]: direction }],
-    ),
-  );
-}
-
-interface Space {
-  readonly used: number;
-  /** Without the space that only root may use. */
-  readonly free: number;
-  readonly size: number;
-  readonly inodes?: number;
-  readonly readonly: number;
-}
-
-/**
- * A disk with several mounts gets figures for one: the shortest path among those that can be written to.
- * @param parts the series of all file systems, by a name for `spaceOf`.
- */
-function filesystems<In extends Input, Name extends string>(
-  newestValue: Inputs<In>['newestValue'],
-  parts: Readonly<Record<Name, readonly In[]>>,
-  mountOf: (input: In) => readonly [device: string, mountpoint: string, type: string],
-  spaceOf: (values: Readonly<Record<Name, number>>, some: In) => Space & { readonly share?: number },
-): Figure<In>[] {
-  const none = Object.fromEntries(Object.keys(parts).map((name) => [name, undefined]));
-  const mounts = new Map<string, { readonly some: In; readonly named: Record<string, In | undefined> }>();
-  for (const [name, inputs] of Object.entries<readonly In[]>(parts))
-    for (const input of inputs) {
-      const mount = mountOf(input);
-      if (holdsData(mount[1], mount[2]))
-        cached(mounts, JSON.stringify(mount), () => ({ some: input, named: { ...none } })).named[name] = input;
-    }
-  const ranked = Array.from(mounts, ([key, { some, named }]) => {
-    const [device, path] = mountOf(some);
-    const values = Object.entries(named).map(([name, input]) => [name, input ? newestValue(input) : Number.NaN]);
-    const { readonly } = spaceOf(Object.fromEntries(values) as Record<Name, number>, some);
-    return { some, named, path, readonly: readonly || 0, filesystem: isDisk(device) ? device : key };
-  }).sort((a, b) => a.readonly - b.readonly || a.path.length - b.path.length || (a.path < b.path ? -1 : 1));
-  const chosen = new Map<string, (typeof ranked)[number]>();
-  for (const mount of ranked) cached(chosen, mount.filesystem, () => mount);
-  return Array.from(chosen.values(), ({ some, named }) => {
-    const [device, mountpoint, type] = mountOf(some);
-    const labels = {
-      'system.device': device,
-      'system.filesystem.mountpoint': mountpoint,
-      'system.filesystem.type': type,
-    };
-    const state = (name: string) => ({ ...labels, 'system.filesystem.state': name });
-    const of = (pick: (space: ReturnType<typeof spaceOf>) => number) => (values: Readonly<Record<string, number>>) => {
-      const space = spaceOf(values as Record<Name, number>, some);
-      return space.size === 0 ? Number.NaN : pick(space);
-    };
-    return gauges(named, [
-      ['system.filesystem.utilization', of(({ used, free, share }) => share ?? used / (used + free)), labels],
-      ['system.filesystem.usage', of(({ used }) => used), state('used')],
-      ['system.filesystem.usage', of(({ free }) => free), state('free')],
-      ['system.filesystem.limit', of(({ size }) => size), labels],
-      ['system.filesystem.inodes.utilization', of(({ inodes = Number.NaN }) => inodes), labels],
-      ['system.filesystem.readonly', of(({ readonly }) => readonly), labels],
-    ]);
-  });
 }
 
 function node<In extends Input>({ all, newestValue }: Inputs<In>): Figure<In>[] {
@@ -324,6 +247,66 @@ function collector<In extends Input>({ all, newestValue }: Inputs<In>): Figure<I
         inodes: files / (files + filesFree),
         readonly: Number(labelOf(some, 'mode') === 'ro'),
         ...(Number.isNaN(used + free) ? { share } : {}),
+      }),
+    ),
+  ];
+}
+
+function telegraf<In extends Input>({ all, newestValue }: Inputs<In>): Figure<In>[] {
+  const one = (metric: string) => all(metric)[0];
+  // Its setting `totalcpu` adds the mean of all cores.
+  const cpu = (mode: string) => {
+    const totals = all(`cpu_usage_${mode}`, { cpu: 'cpu-total' });
+    return totals.length > 0 ? totals : all(`cpu_usage_${mode}`);
+  };
+  const idle = cpu('idle');
+  const ofMemory = {
+    size: one('mem_total'),
+    available: one('mem_available'),
+    percent: one('mem_used_percent'),
+    used: one('mem_used'),
+    buffers: one('mem_buffered'),
+    cached: one('mem_cached'),
+    free: one('mem_free'),
+  };
+  return [
+    sums({ idle, waiting: cpu('iowait') }, [
+      ['system.cpu.utilization', (of) => Math.max(0, 1 - (of.idle + (of.waiting || 0)) / idle.length / 100)],
+    ]),
+    load((minutes) => one(`system_load${minutes}`)),
+    gauges({ seconds: one('system_uptime') }, [['system.uptime', ({ seconds }) => seconds]]),
+    gauges({ count: one('system_n_cpus') }, [['system.cpu.logical.count', ({ count }) => count]]),
+    gauges(ofMemory, [
+      ['system.memory.utilization', (of) => 1 - of.available / of.size || of.percent / 100],
+      ['system.memory.limit', ({ size }) => size],
+      ['system.memory.usage', (of) => of.used, memoryState('used')],
+      ['system.memory.usage', (of) => of.buffers, memoryState('buffers')],
+      ['system.memory.usage', (of) => of.cached, memoryState('cached')],
+      ['system.memory.usage', (of) => of.free, memoryState('free')],
+    ]),
+    swap(all('swap_total'), all('swap_free')),
+    ...traffic('network', { receive: all('net_bytes_recv'), transmit: all('net_bytes_sent') }, 'interface', (names) =>
+      countedInterfaces(names, () => false),
+    ),
+    ...traffic('disk', { read: all('diskio_read_bytes'), write: all('diskio_write_bytes') }, 'name', countedDisks),
+    ...filesystems(
+      newestValue,
+      {
+        size: all('disk_total'),
+        used: all('disk_used'),
+        free: all('disk_free'),
+        percent: all('disk_used_percent'),
+        files: all('disk_inodes_total'),
+        filesUsed: all('disk_inodes_used'),
+      },
+      (input) => [labelOf(input, 'device'), labelOf(input, 'path'), labelOf(input, 'fstype')],
+      ({ size, used, free, percent, files, filesUsed }, some) => ({
+        used,
+        free,
+        size,
+        inodes: filesUsed / files,
+        readonly: Number(labelOf(some, 'mode') === 'ro'),
+        ...(Number.isNaN(used + free) ? { share: percent / 100 } : {}),
       }),
     ),
   ];

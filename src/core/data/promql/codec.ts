@@ -22,6 +22,8 @@ export interface FoundSeries {
   readonly missingThroughMs: Millis | null;
   /** True if the values are estimates from rollups. */
   readonly isThinned: boolean;
+  /** True if a series of no host was read that may go on with a host (join-moved.ts). */
+  readonly mayHaveMoved?: boolean | undefined;
 }
 
 export function encodeSelection({ request, shards, readFrom }: PartRequest<Selection>): Uint8Array {
@@ -79,7 +81,7 @@ export function decodeSelection(bytes: Uint8Array): PartRequest<Selection> {
 }
 
 export function encodeFound({
-  partial: { series, missingThroughMs, isThinned },
+  partial: { series, missingThroughMs, isThinned, mayHaveMoved },
   missing,
 }: Part<FoundSeries>): Work<Uint8Array> {
   const wrap = (some: readonly SelectedSeries[]): vedette.v1.ISelectedPart => ({
@@ -99,13 +101,14 @@ export function encodeFound({
     missingShards: [...missing],
     isThinned,
     knowsFunction: true,
+    ...(mayHaveMoved === true && { mayHaveMoved }),
   });
 }
 
 export function* decodeFound(bytes: Uint8Array): Work<Part<FoundSeries>> {
   const series: SelectedSeries[] = [];
   const none = new Uint8Array(0);
-  const { hasLeft, missingThroughMs, missingShards, isThinned } = yield* decodeInParts(
+  const { hasLeft, missingThroughMs, missingShards, isThinned, mayHaveMoved } = yield* decodeInParts(
     vedette.v1.SelectedPart,
     bytes,
     (part) => {
@@ -124,7 +127,12 @@ export function* decodeFound(bytes: Uint8Array): Work<Part<FoundSeries>> {
     },
   );
   return {
-    partial: { series, missingThroughMs: hasLeft ? missingThroughMs : null, isThinned },
+    partial: {
+      series,
+      missingThroughMs: hasLeft ? missingThroughMs : null,
+      isThinned,
+      ...(mayHaveMoved && { mayHaveMoved }),
+    },
     missing: missingShards,
   };
 }

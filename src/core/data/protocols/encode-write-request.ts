@@ -13,25 +13,33 @@ import { writeVarint } from '../../base/varint.ts';
 import type { SeriesDefinition } from '../model/frame.ts';
 import type { HostId, Millis } from '../../base/ids.ts';
 import { limits } from '../../base/limits.ts';
-import { instanceOf, toPromqlLabels } from '../prometheus/series.ts';
+import { instanceOf, type PromqlLabels, toPromqlLabels } from '../prometheus/series.ts';
 import { prometheus } from '../proto/proto.ts';
 import type { NativeHistogram } from '../histograms/native-histogram.ts';
 import { partOf } from '../histograms/parts.ts';
 import { isMeasured, STALE } from '../series/sample-record.ts';
 import { encodeHistograms, type TimedHistogram, weightOf } from './encode-histograms.ts';
+import { asSent, isMarked } from '../prometheus/host-label.ts';
+import { NO_HOST } from '../../base/instances.ts';
 
 interface EncodedLabels {
   readonly before: Uint8Array;
   readonly after: Uint8Array;
   readonly isPart: boolean;
+  readonly hasInstance: boolean;
 }
 
 const { TimeSeries } = prometheus;
 const encoded = new WeakMap<SeriesDefinition, EncodedLabels>();
 
+function sentLabels(host: HostId, series: SeriesDefinition): PromqlLabels {
+  const labels = { ...toPromqlLabels('', series), ...instanceOf(host) };
+  return isMarked(labels) ? asSent(labels) : labels;
+}
+
 /** The labels are sorted by name, as Prometheus wants them. */
 function encodeLabels(series: SeriesDefinition): EncodedLabels {
-  const labels = Object.entries(toPromqlLabels('', series))
+  const labels = Object.entries(sentLabels(NO_HOST, series))
     .map(([name, value]) => ({ name, value }))
     .filter(({ name, value }) => name !== 'instance' && value !== '')
     .sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -41,6 +49,7 @@ function encodeLabels(series: SeriesDefinition): EncodedLabels {
     before: part((name) => name < 'instance'),
     after: part((name) => name > 'instance'),
     isPart: partOf(series) !== undefined,
+    hasInstance: !isMarked(series.labels),
   };
 }
 
@@ -72,7 +81,7 @@ export function filteredLabels(filter: WriteFilter, failed: (problem: string) =>
   const known = new WeakMap<HostSeries, { readonly definition: SeriesDefinition; readonly bytes: Uint8Array | null }>();
 
   function encode({ host, definition }: HostSeries): Uint8Array | null {
-    const all = { ...toPromqlLabels('', definition), instance: '', ...instanceOf(host) };
+    const all = sentLabels(host, definition);
     const labels = new Map(Object.entries(all).filter(([, value]) => value !== ''));
     const name = JSON.stringify(labels.get('__name__'));
     try {
@@ -200,14 +209,15 @@ class RequestEncoder {
       const { host, definition } = series;
       const own = this.#filtered?.(series);
       if (own === null || samples.size === 0) continue;
-      const { before, after, isPart } = cached(encoded, definition, encodeLabels);
+      const { before, after, isPart, hasInstance } = cached(encoded, definition, encodeLabels);
       if (isPart) continue;
       const { instance, times } = cached(this.#hosts, host, () => ({
         instance: encodeInstance(host),
         times: new Set<Millis>(),
       }));
       const sorted = [...samples].sort(([a], [b]) => a - b);
-      histograms += write(writer, own === undefined ? [before, instance, after] : [own], sorted);
+      const labels = own !== undefined ? [own] : hasInstance ? [before, instance, after] : [before, after];
+      histograms += write(writer, labels, sorted);
       rows -= times.size;
       for (const [time, value] of sorted) if (value !== STALE && value !== null) times.add(time);
       rows += times.size;

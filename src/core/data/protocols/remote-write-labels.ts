@@ -7,7 +7,6 @@ import { fromLabelMap, fromPromqlLabels, type PromqlType } from '../prometheus/s
 import { labelsText } from '../promql/samples.ts';
 import { sizeText } from '../../base/text/units.ts';
 import { SLICE, type Work } from '../../base/work.ts';
-import { hostIdFrom } from './reported-series.ts';
 import { type SampleBatch, unitsToLearn } from './sample-batch.ts';
 import type { KnownSeries } from './series-blocks.ts';
 import { DELIMITED, MalformedMessage, tagOf, VARINT, type WireReader } from './wire-reader.ts';
@@ -141,7 +140,7 @@ export class SeriesFinder {
     if (word === null) return `the unit of ${labels.get('__name__') ?? 'a series'} is not valid UTF-8`;
     const { host, series } = fromLabelMap(labels, TYPES[type]);
     const hasUnit = word === '' || series.unit !== '' || /_(?:bucket|count)$/.test(series.metric);
-    return this.#batch.learn(hostIdFrom(host), hasUnit ? series : { ...series, unit: unitOf(word) }, key);
+    return this.#batch.learnSent(host, hasUnit ? series : { ...series, unit: unitOf(word) }, key);
   }
 
   #text(from = 0, to = 0): string | null {

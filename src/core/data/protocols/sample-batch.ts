@@ -5,7 +5,7 @@ import type { SampleRecord, Schema, SeriesDefinition } from '../model/frame.ts';
 import { type AcceptedTimes, type InternSchema, problemWithTime } from '../model/frame-check.ts';
 import { problemWithSeries } from '../model/series-check.ts';
 import type { HostId, Millis } from '../../base/ids.ts';
-import { instanceName, NO_HOST } from '../../base/instances.ts';
+import { hostIdFrom, instanceName, NO_HOST } from '../../base/instances.ts';
 import { limits } from '../../base/limits.ts';
 import { definitionHash } from '../series/definition-map.ts';
 import { isMeasured, STALE } from '../series/sample-record.ts';
@@ -18,6 +18,7 @@ import type { Sender } from './otlp-sender.ts';
 import { type Cause, Refusals } from './refusals.ts';
 import type { ReportedSeries } from './reported-series.ts';
 import { type Block, type KnownSeries, partsMaxOf, sealBlock, SeriesBlocks } from './series-blocks.ts';
+import { byHostLabel, INSTANCE_MARK, isMarked } from '../prometheus/host-label.ts';
 
 export interface SampleBatchPorts {
   readonly blocks: SeriesBlocks;
@@ -31,6 +32,8 @@ export interface SampleBatchPorts {
   readonly isImport?: boolean | undefined;
   /** True if the records of OTLP say who has sent them. */
   readonly namesSenders?: boolean;
+  /** True while older brokers would show an `instance` for a series that is stored by its label `host`. */
+  readonly holdsHostLabels?: boolean | undefined;
 }
 
 /** The samples of one block, in the order of their arrival. */
@@ -97,6 +100,8 @@ export class SampleBatch {
   #newBytes = 0;
   /** True while a request with a shape has only new series. Its shape will find them, so their labels need no memory. */
   #isFirstScrape = false;
+  /** True if a series will get another host later. The cache must not lead to it by its labels, or by the shape of the request. */
+  #hasHeldSeries = false;
 
   constructor(ports: SampleBatchPorts) {
     const { now, earliestMs = now, pastMaxMs, futureMaxMs } = ports.times;
@@ -130,7 +135,7 @@ export class SampleBatch {
   }
 
   noteShape(shape: DataView, all: readonly KnownSeries[]): void {
-    if (this.#overflow === null) this.#ports.blocks.noteShape(shape, all, this.#isFirstScrape);
+    if (this.#overflow === null && !this.#hasHeldSeries) this.#ports.blocks.noteShape(shape, all, this.#isFirstScrape);
   }
 
   /**
@@ -158,6 +163,21 @@ export class SampleBatch {
     }
     if (labels !== undefined && !this.#isFirstScrape) blocks.noteLabels(...labels, series);
     return series;
+  }
+
+  /** Like `learn`, for remote write. @param instance '' if the series has none. Its label `host` may then name its host. */
+  learnSent(
+    instance: string,
+    definition: SeriesDefinition,
+    labels: readonly [view: DataView, from: number, to: number],
+  ): KnownSeries | string {
+    if (isMarked(definition.labels))
+      return `${definition.metric} has the label ${INSTANCE_MARK}, which vedette keeps for series without an instance; rename it`;
+    const placed = instance === '' ? byHostLabel(definition) : null;
+    if (placed === null) return this.learn(hostIdFrom(instance), definition, labels);
+    if (this.#ports.holdsHostLabels !== true) return this.learn(placed.host, placed.series, labels);
+    this.#hasHeldSeries = true;
+    return this.learn(NO_HOST, definition);
   }
 
   #addTo(blocks: SeriesBlocks, host: HostId, definition: SeriesDefinition, hash: number): KnownSeries {

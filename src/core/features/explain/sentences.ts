@@ -14,11 +14,12 @@ import type { Change } from './change.ts';
 import { isProgram } from './programs.ts';
 import { serviceTitle } from './service-titles.ts';
 import { beforeAndDuring, shownValue } from './shown-values.ts';
+import { INSTANCE_MARK } from '../../data/prometheus/host-label.ts';
 
 type Series = Pick<Change, 'metric' | 'labels'> & { readonly commonLabels?: readonly string[] };
 
 /** Labels that do not tell the series of a host apart. */
-const UNSHOWN: readonly string[] = [DERIVED_FROM, VERBATIM];
+const UNSHOWN: readonly string[] = [DERIVED_FROM, VERBATIM, INSTANCE_MARK];
 const NAME_LENGTH_MAX = 100;
 
 /** The bytes that a unit or a container, a device, or all devices of a host move in one direction. */

@@ -5,7 +5,7 @@
 // Invariant: a host has one pass at a time in the log. So the store has all earlier figures when a plan is made.
 import { cached } from '../../../../core/base/cached.ts';
 import type { HostRecord, SampleRecord } from '../../../../core/data/model/frame.ts';
-import { sourceOf } from '../../../../core/data/host-figures/sources.ts';
+import { mayHaveSource } from '../../../../core/data/host-figures/sources.ts';
 import type { HostId, Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
 import type { Clock, Timer } from '../../../../streams/time/clock.ts';
@@ -137,7 +137,7 @@ export function createFigureDeriver(ports: FigureDeriverPorts): FigureDeriver {
       isLeading = true;
       // The previous leader may not have got to the last samples.
       for (const [metric, definitions] of ports.series().index.metrics)
-        if (sourceOf(metric.replaceAll('.', '_')) !== null)
+        if (mayHaveSource(metric.replaceAll('.', '_')))
           for (const { series } of definitions) for (const { host, isActive } of series) if (isActive) due.add(host.id);
       schedule(everyMs);
     },

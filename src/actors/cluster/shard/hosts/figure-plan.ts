@@ -8,7 +8,7 @@ import { type Decimals, roundTo } from '../../../../core/base/text/decimals.ts';
 import type { SampleRecord, Schema, SeriesDefinition } from '../../../../core/data/model/frame.ts';
 import { DERIVED_FROM, isDerived, isLikeAgents, type Source } from '../../../../core/data/host-figures/derived.ts';
 import type { Figure, Input, Output } from '../../../../core/data/host-figures/figures.ts';
-import { DIMENSIONS, figuresOf, sourceOf } from '../../../../core/data/host-figures/sources.ts';
+import { figuresOf, isDimension, sourceOf } from '../../../../core/data/host-figures/sources.ts';
 import { hostMetrics } from '../../../../core/data/model/host-metrics.ts';
 import type { Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
@@ -272,9 +272,9 @@ function originOf(indexed: StoredSeries['indexed']): Pick<Scrape, 'source' | 'ke
   const known = origins.get(indexed);
   if (known !== undefined) return known;
   const { definition, name, labels } = indexed;
-  const source = isDerived(definition) ? null : sourceOf(name);
+  const source = isDerived(definition) ? null : sourceOf(name, labels);
   if (source === null) return null;
-  const key = JSON.stringify([source, Object.entries(labels).filter(([label]) => !DIMENSIONS.has(label))]);
+  const key = JSON.stringify([source, Object.entries(labels).filter(([label]) => !isDimension(source, label))]);
   return cached(origins, indexed, () => ({ source, key }));
 }
 

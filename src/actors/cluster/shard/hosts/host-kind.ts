@@ -9,7 +9,8 @@ import { promqlName } from '../../../../core/data/prometheus/names.ts';
 import type { HostNames } from '../../../../core/features/names/host-names.ts';
 import type { SeriesHost } from '../series/series-store.ts';
 
-const isOfMachine = (series: SeriesDefinition): boolean => !isDerived(series) && sourceOf(promqlName(series)) !== null;
+const isOfMachine = (series: SeriesDefinition): boolean =>
+  !isDerived(series) && sourceOf(promqlName(series), series.labels) !== null;
 /** The `instance` of such a series is the id of a process, unless its resource has a `host.name`. */
 const isOfOtlpService = ({ metric, labels }: SeriesDefinition): boolean =>
   metric.includes('.') && 'job' in labels && !(VERBATIM in labels);

@@ -8,6 +8,7 @@ import { limits } from '../../../../core/base/limits.ts';
 import { labelOf } from '../../../../core/data/model/names.ts';
 import type { SeriesHost, StoredSeries } from '../series/series-store.ts';
 import { isComputed } from './removed-targets.ts';
+import { INSTANCE_MARK, isMarked } from '../../../../core/data/prometheus/host-label.ts';
 
 export interface JobSeries {
   readonly labels: Labels;
@@ -38,10 +39,12 @@ function sharedLabels(all: readonly StoredSeries[], newest: Millis): Labels {
   const recent = all.filter((one) => one.newest >= newest - quietMs);
   const [first] = recent;
   if (first === undefined) return {};
-  const { labels } = first.indexed;
-  const metrics = new Set<string>();
-  for (const one of all) metrics.add(nameOf(one));
-  const isOfMachine = [...metrics].some((metric) => sourceOf(metric) !== null);
+  const metrics = new Map<string, Labels>();
+  for (const one of all) metrics.set(nameOf(one), one.indexed.labels);
+  const isOfMachine = [...metrics].some(([metric, own]) => sourceOf(metric, own) !== null);
+  // The label `host` of anything but a machine may be that of a web site, whose silence is no outage.
+  if (!isOfMachine && [...metrics.values()].every(isMarked)) return {};
+  const { [INSTANCE_MARK]: _, ...labels } = first.indexed.labels;
   let names = isOfMachine && recent.some((one) => nameOf(one) !== nameOf(first)) ? Object.keys(labels) : ['job'];
   for (const { indexed } of recent)
     for (const name of names)

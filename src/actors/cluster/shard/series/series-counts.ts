@@ -10,6 +10,7 @@ import { instanceOf } from '../../../../core/data/prometheus/series.ts';
 import type { Labels } from '../../../../core/data/promql/samples.ts';
 import { each, type Work } from '../../../../core/base/work.ts';
 import type { Shard } from '../shard.ts';
+import { INSTANCE_MARK } from '../../../../core/data/prometheus/host-label.ts';
 
 /** The units of work for adding the labels of one series. */
 const LABELS_UNITS = 200;
@@ -65,6 +66,7 @@ export class SeriesCounts {
 
   #addLabels(labels: Labels, series: number): void {
     if (series === 0) return;
-    for (const [label, value] of Object.entries(labels)) if (label !== PART_LABEL) this.addPair(label, value, series);
+    for (const [label, value] of Object.entries(labels))
+      if (label !== PART_LABEL && label !== INSTANCE_MARK) this.addPair(label, value, series);
   }
 }
