@@ -42,6 +42,9 @@ export const Facts = (props: { host: Host; table: Table }) => (
   </dl>
 );
 
+const lastHourOf = ({ hostId, lastSeen }: Host): string =>
+  `${hostPath(hostId)}?from=${Math.round(lastSeen) - 3_600_000}&to=${Math.round(lastSeen)}`;
+
 const Links = (props: { ids: readonly string[] }) => (
   <For each={props.ids}>
     {(id, at) => (
@@ -60,7 +63,10 @@ export const OtherNames = (props: { host: Host }) => (
       {(id) => (
         <p class="notice" role="status">
           {props.host.kind === 'target' ? 'This exporter describes the host ' : 'This host is now called '}
-          <Links ids={[id()]} />. {props.host.kind === 'host' && 'This page has the time before that.'}
+          <Links ids={[id()]} />.{' '}
+          <Show when={props.host.kind === 'host'}>
+            This page has <a href={link(lastHourOf(props.host))}>the time before that</a>.
+          </Show>
         </p>
       )}
     </Show>
