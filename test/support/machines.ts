@@ -30,7 +30,7 @@ export interface MachineOptions {
 
 let count = 0;
 
-export function machineIn(cluster: World, name: string, options: MachineOptions = {}) {
+function machineIn(cluster: World, name: string, options: MachineOptions = {}) {
   const { jobs = [], rate = 1 } = options;
   const state = {
     hostname: options.hostname ?? name,

@@ -18,11 +18,20 @@ import { hint } from '../common/process/process.ts';
 import { anyOf } from './compare/comparison.ts';
 import type { Api, Prometheus } from './systems.ts';
 
-/** The id of the host on which Prometheus runs; '' if no agent, or several, fit. */
-async function machineOf(values: Values, { name }: Prometheus, agents: readonly HostAnswer[]): Promise<string> {
+/** The id of the host on which Prometheus runs; '' if no machine, or several, fit. @param writers those of its local names. */
+async function machineOf(
+  values: Values,
+  { name: url }: Prometheus,
+  agents: readonly HostAnswer[],
+  writers: readonly string[],
+): Promise<string> {
   const given = values.optional('host-id');
   if (given !== undefined) return parseHostName(given, 'host-id');
-  return hostFinder(agents)((await createIsNear(createRealClock())(name)) ? hostname() : new URL(name).hostname);
+  const name = (await createIsNear(createRealClock())(url)) ? hostname() : new URL(url).hostname;
+  const fitting = agents.filter((agent) => hostFinder([agent])(name) !== '');
+  // One machine may run a second agent, such as for scraping. Clones with one hostname differ in their addresses.
+  if (new Set(fitting.map(({ addresses }) => String(addresses))).size > 1) return '';
+  return (fitting.find(({ hostId }) => writers.includes(hostId)) ?? fitting[0])?.hostId ?? '';
 }
 
 /** Copies an answer. @param change returns the new `instance`, or null to leave out the series, the target or the alert. */
@@ -79,8 +88,9 @@ export async function withStoredNames(values: Values, from: Prometheus) {
   const byName = new Map(hosts.map((host) => [instanceName(host.hostId), host]));
   const agents = hosts.filter(({ agentVersion }) => agentVersion !== undefined);
   const { data: instances } = await from.api<string[]>('label/instance/values');
-  const machine = await machineOf(values, from, agents);
   const writerOf = (name: string) => byName.get(name)?.writer;
+  const writers = instances.flatMap((name) => writerOf(name) ?? []);
+  const machine = await machineOf(values, from, agents, writers);
   const taken = instances.find((name) => isLocalName(name) && writerOf(name) !== undefined);
   if (machine === '' && taken !== undefined)
     throw invalidArgument(
