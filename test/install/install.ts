@@ -12,7 +12,7 @@ const env = Object.fromEntries(
   Object.entries(process.env).filter(([name]) => !/^npm_(?!config_)|^npm_config_\w*prefix$|^INIT_CWD$/.test(name)),
 );
 export const run = (cwd: string, command: string, ...args: string[]): string =>
-  execFileSync(command, args, { cwd, env, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
+  execFileSync(command, args, { cwd, env, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'], maxBuffer: 2 ** 26 });
 
 /** A new repository with the files of this checkout, committed or not. Nothing in it is built. */
 export function freshRepository(): string {
