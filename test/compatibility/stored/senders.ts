@@ -7,7 +7,7 @@ import { type Points, pointsOf, remoteWrite, STEP_MS } from './series.ts';
 import { type Broker, HOUR, MINUTE, NOW } from './stage.ts';
 
 /** The times at which the senders report. The first two are in files, the third is in a snapshot, and the last is only in the log. */
-export const REPORTS = [NOW - 190 * MINUTE, NOW - 70 * MINUTE, NOW - 15 * MINUTE, NOW - 7 * MINUTE];
+const REPORTS = [NOW - 190 * MINUTE, NOW - 70 * MINUTE, NOW - 15 * MINUTE, NOW - 7 * MINUTE];
 const BEGAN_MS = NOW - 4 * HOUR;
 const TICKS = [0, 1, 2];
 
