@@ -1,5 +1,5 @@
 // Tests that every RowStore must pass.
-import { suite } from 'uvu';
+import { suite, type Test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type {
   Done,
@@ -221,6 +221,10 @@ export function rowStoreContract(name: string, setUp: () => Promise<RowStoreUnde
     );
   });
 
+  return withDeletions(test);
+}
+
+function withDeletions(test: Test<{ world: RowStoreUnderTest }>) {
   test('a write can first remove all rows and fields of a host, and leaves other hosts alone', async ({ world }) => {
     const store = promisified(world.store);
     await store.write(1, { ...hostWrite(A, null, 1, now - 2, now - 1), fields: ['series', '{}'] });
@@ -229,6 +233,5 @@ export function rowStoreContract(name: string, setUp: () => Promise<RowStoreUnde
     assert.equal([await store.seconds(A, 0, now, 9), await store.seconds(B, 0, now, 9)], [[now], [now - 1, now]]);
     assert.equal([await store.readSecond(A, now - 1), (await store.host(A))?.['series']], [null, undefined]);
   });
-
   return test;
 }

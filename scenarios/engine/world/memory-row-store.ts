@@ -38,6 +38,9 @@ interface StoredHost {
 /** The time for which the earlier states of a host are kept. */
 const HISTORY_MS = 10_000;
 
+const byName = (fields: HostWrite['fields']): Record<string, string> =>
+  Object.fromEntries(fields.flatMap((name, at) => (at % 2 === 0 ? [[name, fields[at + 1] ?? ''] as const] : [])));
+
 export function createMemoryRowStore(clock: Clock, ttlMs: Millis): MemoryRowStore {
   const content = new Map<HostId, StoredHost>();
   /** The state of each host before its latest writes, to undo them. */
@@ -70,9 +73,7 @@ export function createMemoryRowStore(clock: Clock, ttlMs: Millis): MemoryRowStor
       if (data.length === 0) kept.delete(second);
       else if (second > oldest()) kept.set(second, data.toString());
     }
-    const newFields = Object.fromEntries(
-      fields.flatMap((name, at) => (at % 2 === 0 ? [[name, fields[at + 1] ?? ''] as const] : [])),
-    );
+    const newFields = byName(fields);
     const all = {
       ...base?.fields,
       ...newFields,

@@ -192,12 +192,10 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
     }
   }
 
-  const damagedIn = (id: ShardId) => HISTORY_LEVELS.flatMap((level) => store.missing(id, level).damaged);
-
   /** Replaces damaged and lost files with the copies of other brokers. */
   async function repair(): Promise<void> {
     const toRepair = [...histories.keys()].filter(
-      (id) => !stopped && !copying.has(id) && (!compared.has(id) || damagedIn(id).length > 0),
+      (id) => !stopped && !copying.has(id) && (!compared.has(id) || hasDamage(store, id)),
     );
     await Promise.all(
       toRepair.map(async (id) => {
@@ -278,6 +276,9 @@ async function dropMoved(
     if (!directory.shards.has(id) && (await exchange.replicasHaveFiles(id)) && !directory.shards.has(id))
       store.drop(id);
 }
+
+const hasDamage = (store: HistoryStore, id: ShardId): boolean =>
+  HISTORY_LEVELS.some((level) => store.missing(id, level).damaged.length > 0);
 
 const unstoredFromMs = (history: ShardHistory | undefined): Millis =>
   history?.unstoredFromMs() ?? Number.NEGATIVE_INFINITY;

@@ -70,6 +70,11 @@ interface TimedPart extends Part, PartTimes {
 
 const { retryBaseMs: baseMs, retryMaxMs: maxMs, sectionValues, importWaitingParts } = limits.history;
 
+/** A replica that reads the log after a deletion must end its parts where the others did before it. */
+const WHOLE_LOG = { showsMoves: true, showsDeleted: true };
+
+const valuesIn = (parts: readonly TimedPart[]): number => parts.reduce((sum, { values }) => sum + values, 0);
+
 function cutEntryOf(entry: AppliedEntry, { values, oldestMs, oldBytes }: PartTimes): CutEntry {
   const { index, stampMs, isMove = false, imported, hasLongParts, rows, samples } = entry;
   const importedMs = imported && values > 0 ? oldestMs : undefined;
@@ -158,9 +163,7 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
 
   const reader = ports.readers.open(shard.id, {
     from: { after, coveredMs: 0 },
-    showsMoves: true,
-    // A replica that reads the log after a deletion must end its parts where the others did before it.
-    showsDeleted: true,
+    ...WHOLE_LOG,
     ready: follow,
     failed() {
       readAgain = clock.after(baseMs, follow);
@@ -212,8 +215,7 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
     const [oldest] = parts;
     const through = oldest === undefined && cutter.empty ? (reader?.position ?? 0) : (oldest ?? cutter).first - 1;
     if (firstLost === null && !stopped) store.progress(shard.id).settle(through);
-    const waiting = parts.reduce((sum, { values }) => sum + values, 0);
-    shard.release(through, oldestWaiting(), waiting >= importWaitingParts * ports.partValuesMax);
+    shard.release(through, oldestWaiting(), valuesIn(parts) >= importWaitingParts * ports.partValuesMax);
   }
 
   function write(): void {

@@ -4,7 +4,7 @@ import { limits } from '../../../core/base/limits.ts';
 import { FUNCTION_NAMES } from '../../../core/data/compute/functions.ts';
 import type { RedisStorage } from '../../../core/base/net/storage-url.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
-import { redisLayout, secondInKey } from './layout.ts';
+import { type RedisLayout, redisLayout, secondInKey } from './layout.ts';
 import { type ReplyCallback, type RedisCommand, redisCommand } from './link.ts';
 import type { RedisPool } from './pool.ts';
 import type { Done, RefusedWrite, RowPosition, RowStore, RowOfSecond } from './row-store.ts';
@@ -138,7 +138,7 @@ export function createRedisStore({ storage, primary, replicas, clock, warn }: Re
     write(writer, writes, done) {
       const second = writer.now ?? now();
       const refused: RefusedWrite[] = [];
-      const steps: Step[] = [];
+      const steps = writes.flatMap(({ host, isAnew }) => (isAnew ? removeAggregates(primary, layout, host) : []));
       for (let from = 0; from < writes.length; from += hostsPerScript) {
         const some = writes.slice(from, from + hostsPerScript);
         const hosts = some.map(({ host }) => host);
@@ -149,10 +149,6 @@ export function createRedisStore({ storage, primary, replicas, clock, warn }: Re
             end(error);
           });
         steps.push({ bytes: command.bytes.length, start });
-      }
-      for (const { host } of writes.filter(({ isAnew }) => isAnew)) {
-        const keys = FUNCTION_NAMES.map((name) => layout.aggregation(name, host));
-        steps.push({ bytes: 0, start: (end) => primary.send(redisCommand('del', keys[0] ?? '', ...keys), end) });
       }
       const seen = writes.flatMap(({ host, lastSeen }) => [lastSeen, host]);
       steps.push({ bytes: 0, start: (end) => noteHosts(seen, second, end) });
@@ -234,6 +230,11 @@ export function createRedisStore({ storage, primary, replicas, clock, warn }: Re
 interface Step {
   readonly bytes: number;
   readonly start: (end: (error: Error | null) => void) => void;
+}
+
+function removeAggregates(pool: RedisPool, layout: RedisLayout, host: HostId): Step {
+  const keys = FUNCTION_NAMES.map((name) => layout.aggregation(name, host));
+  return { bytes: 0, start: (end) => pool.send(redisCommand('del', keys[0] ?? '', ...keys), end) };
 }
 
 /** Starts as many steps at once as the pool accepts, and the next ones when these have ended. One large row alone may reach the pool's limit. */
