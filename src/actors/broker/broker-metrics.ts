@@ -189,7 +189,7 @@ export function prometheusText(broker: Broker, process: BrokerProcessFigures): s
   ].join('');
 }
 
-const refusalMetrics = ({ refused }: Broker, { refusedSamples, repeatedDeltas = 0 }: BrokerFigures): Metric[] => [
+const refusalMetrics = ({ refused }: Broker, { refusedSamples, repeatedDeltas }: BrokerFigures): Metric[] => [
   [
     'vedette_refusals_total',
     'counter',
