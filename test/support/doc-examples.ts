@@ -41,8 +41,11 @@ async function mistakesInCall(call: string): Promise<string[]> {
 
 /** Those of our scripts, Node.js, Docker, etcd, curl and Helm. */
 const OTHER_FLAGS =
-  'inputs resume node no-opt max-semi-space-size pid force-new-cluster cacert force force-replace network enable-feature';
-const ownFlags = (await loadDeclarations()).flatMap(({ flags }) => Object.keys(flags));
+  'inputs resume node allow-old-node no-opt max-semi-space-size pid force-new-cluster cacert force force-replace network enable-feature';
+const ownFlags = (await loadDeclarations()).flatMap(({ flags, removedFlags = [] }) => [
+  ...Object.keys(flags),
+  ...removedFlags,
+]);
 const allFlags = new Set(['help', 'help-all', 'config', ...ownFlags, ...OTHER_FLAGS.split(' ')]);
 
 /** A span that begins with a flag does not name its command. Flags with a dot are those of Prometheus and its exporters. */
