@@ -4,7 +4,7 @@ import { duration, field, list, oneOf, orNull, type Read, record, text, whole } 
 /** The ways in which samples can be untidy. docs/scenarios.md describes them. */
 export const QUIRKS = [
   ...(['churn', 'resets', 'gaps', 'nan', 'labels'] as const),
-  ...(['markers', 'late', 'repeats', 'corrections', 'shared-host', 'targets', 'deletions'] as const),
+  ...(['markers', 'late', 'repeats', 'corrections', 'shared-host', 'targets', 'deletions', 'senders'] as const),
 ];
 export type Quirk = (typeof QUIRKS)[number];
 

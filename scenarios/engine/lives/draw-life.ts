@@ -151,6 +151,7 @@ export function drawLife(seed: number): Life {
   const rare: Partial<Record<Quirk, boolean>> = {
     targets: hasTargets,
     deletions: random.fork('deletions').next() < 0.3,
+    senders: random.fork('senders').next() < 0.3,
   };
   const hasAlerts = random.fork('alert-model').next() < 0.5;
   const hasInhibitions = random.fork('has-inhibitions').next() < 0.3;

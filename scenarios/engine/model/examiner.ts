@@ -99,6 +99,7 @@ export function startExaminer(stage: Stage, model: Model, random: Random): Exami
     const hosts = [...new Set(all.map(({ host }) => host))].filter((_, at) => at % length === place);
     await insist(samplesOf(EVERYTHING, wholeRange(all)), broker);
     for (const host of hosts) await insist(rowsOf(host, wholeRange(all), true), broker);
+    for (const question of model.lastQuestions.flatMap((draw) => draw() ?? [])) await insist(question, broker);
     for (const panel of panels) await insist(panel(), broker);
     for (const kind of KINDS) await insist(DRAWS[kind](all, own), broker);
     for (const kind of KINDS)

@@ -5,6 +5,7 @@
 import { cached } from '../../../src/core/base/cached.ts';
 import type { Millis } from '../../../src/core/base/ids.ts';
 import type { Clock } from '../../../src/streams/time/clock.ts';
+import type { Question } from './question.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 
@@ -54,6 +55,8 @@ export interface Model {
   readonly series: ReadonlyMap<string, Series>;
   /** The series for an answer that covers this moment. If a host was deleted since, all its samples are unknown. */
   seriesAt(moment: Millis): Series[];
+  /** Questions about what is not recorded here, for the end of a run. Null if the answer is not known. */
+  readonly lastQuestions: (() => Question | null)[];
   /** Notes series that a row has, perhaps without a value. Lists of series may have them. */
   declare(names: readonly SeriesName[]): void;
   /** Notes one attempt to send samples. @returns the function to call if they are acknowledged. */
@@ -146,6 +149,7 @@ export function createModel(clock: Clock): Model {
 
   return {
     series,
+    lastQuestions: [],
     seriesAt(moment) {
       const later = deletions.filter(({ ackedAt }) => ackedAt > moment);
       return Array.from(series.values(), (one) => withRemoved(one, later));

@@ -89,6 +89,14 @@ export function samplesOf({ text, matches }: Selector, { startMs, endMs }: Range
   });
 }
 
+/** A query whose result is one number without labels. */
+export function valueAt(query: string, atMs: Millis, value: number): Question {
+  const time = timeText(atMs);
+  return question(`${query} at ${time}`, ['query_range', { query, start: time, end: time, step: '1' }], (_, cells) =>
+    cells.set(labelsText({}), atMs, value),
+  );
+}
+
 /** As in Prometheus, the list may also have series without a sample in the range. */
 function seriesOf({ text, matches }: Selector, range: Range): Question {
   const parameters = { 'match[]': text, start: timeText(range.startMs), end: timeText(range.endMs) };

@@ -12,6 +12,7 @@ import type { Scenario } from '../format/scenario.ts';
 import { isNumber, type Labels, type Model, type SentSample, type SeriesName } from '../model/model.ts';
 import { startDeletedTarget } from '../model/deleted-target.ts';
 import { encodeWrite } from '../model/encode-write.ts';
+import { startSenders } from '../model/senders.ts';
 import { chancesOf, createReadings, pastTimes, type Reading } from './readings.ts';
 import { askStatus, type Stage } from './stage.ts';
 import { eventually } from './waiting.ts';
@@ -54,14 +55,17 @@ export async function startExporters(
 ): Promise<Exporter[]> {
   const { exporters, untidy } = scenario.workload;
   const deletes = untidy.includes('deletions');
-  for (const broker of exporters === 0 && !deletes ? [] : stage.brokers)
+  const hasSenders = untidy.includes('senders');
+  const needsFormat = deletes || hasSenders;
+  for (const broker of exporters === 0 && !needsFormat ? [] : stage.brokers)
     await eventually(stage.clock, FORMATS_MS, async () => {
       const { formats } = await askStatus({ ...stage, brokers: [broker] });
-      return formats?.enabled.includes(deletes ? 'release-0.8' : 'samples') === true;
+      return formats?.enabled.includes(needsFormat ? 'release-0.8' : 'samples') === true;
     });
   const all = Array.from({ length: exporters }, (_, number) =>
     startExporter(stage, number, scenario, model, random.fork(`exporter/${number}`)),
   );
+  if (hasSenders) all.push(startSenders(stage, model, random.fork('senders')));
   return deletes ? [...all, startDeletedTarget(stage, scenario.forMs, model, random.fork('deletions'))] : all;
 }
 
