@@ -145,6 +145,9 @@ test('a new series of a running service counts from zero, whether its start is i
   await send(cluster, resource(SHOP, [counter(old(time), 1e6), ...added]));
   for (const [name, expected] of Object.entries({ adds: 0, errors: 40, faults: 40 }))
     assert.equal(await valuesOf(cluster, `increase(${name}_total[5m])`), [expected], name);
+  const atOnce = { ...span(time + 1, time + 1), attributes: attributesOf({ status: '500' }) };
+  await send(cluster, resource(SHOP, [counter(atOnce, 40)]));
+  assert.equal(await valuesOf(cluster, 'increase(adds_total{status="500"}[5m])'), [40], 'counted and exported at once');
 });
 
 test('a start that is long ago, missing or wrong causes no spike', async () => {

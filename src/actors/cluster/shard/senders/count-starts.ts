@@ -3,6 +3,7 @@
 import { BoundedMap } from '../../../../core/base/bounded-map.ts';
 import type { HostId, Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
+import type { SeriesDefinition } from '../../../../core/data/model/frame.ts';
 import type { StoredSeries } from '../series/series-store.ts';
 import type { DataPoint } from './added-samples.ts';
 import { type Point, type Run, runKey } from './series-holders.ts';
@@ -11,6 +12,11 @@ const { recentStartMs, briefMs, namesMax } = limits.senders;
 const { unknownSpanMs } = limits.deltas;
 /** One brief count outweighs this many without a length, and the balance of a metric stays within ten times as much. */
 const BRIEF_WEIGHT = 10;
+const OF_MACHINE = /^(?:system|process|container|k8s)[._]/;
+
+const ofRun = (host: HostId, run: Run): string => `${host} ${runKey(run)}`;
+const ofMetric = (host: HostId, { process }: Run, { metric }: SeriesDefinition): string =>
+  `${host} ${process} of ${metric}`;
 
 export const hasStart = ({ definition, start }: DataPoint): boolean => definition.kind === 'counter' && start > 0;
 
@@ -19,28 +25,37 @@ export const continuesCount = (last: Point, { start, timeMs, value }: Point): bo
   start === last.start && timeMs - start > recentStartMs && timeMs - last.timeMs > unknownSpanMs && value >= last.value;
 
 export class CountStarts {
-  /** A series of each run, which shows since when the run has reported. */
+  /** A series of each run, and of each metric of a process that has real start times. It shows since when they have reported. */
   readonly #witnesses = new BoundedMap<string, StoredSeries>(namesMax);
   /** For each job and metric, its brief counts against those without a length. */
   readonly #balances = new BoundedMap<string, number>(namesMax);
 
   /** Call it when a run has begun to write a series. */
-  note(series: StoredSeries, run: Run): void {
-    const key = `${series.host.id} ${runKey(run)}`;
-    const isCount = run.start > 0 && series.indexed.definition.kind === 'counter';
-    if (isCount && !isInMemory(this.#witnesses.use(key))) this.#witnesses.set(key, series);
+  note(series: StoredSeries, point: Point): void {
+    const { host, indexed } = series;
+    if (point.start === 0 || indexed.definition.kind !== 'counter') return;
+    const keys = [ofRun(host.id, point)];
+    if (Math.round(point.start) < point.timeMs) keys.push(ofMetric(host.id, point, indexed.definition));
+    for (const key of keys) if (!isInMemory(this.#witnesses.use(key))) this.#witnesses.set(key, series);
   }
 
   /** For a series that has no samples in memory. */
   ofNewSeries(host: HostId, point: DataPoint): Millis | undefined {
     if (!hasStart(point)) return undefined;
-    if (point.timeMs - point.start <= recentStartMs) return this.#atStart(point);
-    // Some SDKs give a new series the start of its process. It has counted only since that process last reported without it.
-    // But the counters of a machine are as old as their start says, also if the Collector has only now been told to read them.
-    const witness = this.#witnesses.use(`${host} ${runKey(point)}`);
-    const zeroMs = point.timeMs - unknownSpanMs;
-    const isOfMachine = /^(?:system|process|container|k8s)[._]/.test(point.definition.metric);
-    return isInMemory(witness) && witness.oldest <= zeroMs && !isOfMachine ? zeroMs : undefined;
+    const { definition, start, timeMs } = point;
+    // If its sender has reported before, the series has counted only since then. That does not hold for the counters of a machine, which the
+    // Collector may only now have been told to read.
+    const ifReported = (key: string, zeroMs: Millis) => {
+      const witness = this.#witnesses.use(key);
+      return isInMemory(witness) && witness.oldest <= zeroMs && !OF_MACHINE.test(definition.metric)
+        ? zeroMs
+        : undefined;
+    };
+    // Some SDKs give a new series the start of its process.
+    if (timeMs - start > recentStartMs) return ifReported(ofRun(host, point), timeMs - unknownSpanMs);
+    const zeroMs = this.#atStart(point);
+    // A program may count and export within one millisecond.
+    return zeroMs ?? ifReported(ofMetric(host, point, definition), timeMs - 1);
   }
 
   /** For a run that has begun at or after the newest sample of its series. A start at that very sample continues the count. */
