@@ -37,7 +37,8 @@ function requestOf({ name }: Service, startMs: Millis, timeMs: Millis, asDouble:
 export function startSenders(stage: Stage, model: Model | null, random: Random): Exporter {
   const clock = createClockView(stage.clock);
   const clients = stage.clientsOf({ name: 'senders', clock });
-  const now = () => Math.floor(stage.clock.now());
+  // Reports have even times, and starts odd ones. A start at the very time of another report would continue that count.
+  const now = () => 2 * Math.floor(stage.clock.now() / 2);
   const hasJumped = ({ toMs }: Service) => now() - toMs > JUMP_MS;
   let current: Service | null = null;
   let lastStartMs = 0;
@@ -67,7 +68,7 @@ export function startSenders(stage: Stage, model: Model | null, random: Random):
 
   async function runProcess(): Promise<void> {
     const service = serviceNow();
-    const startMs = (lastStartMs = Math.max(now(), lastStartMs + 1));
+    const startMs = (lastStartMs = Math.max(now() + 1, lastStartMs + 2));
     const sent: vedette.v1.IWriteRequest[] = [];
     let count = 0;
     for (let reports = pick(random, [1, 1, 3, 8]); reports > 0; reports--) {
