@@ -69,8 +69,10 @@ async function live(cluster: ClusterProcess, isDelta: boolean, halfway: () => Pr
     'service.version': version,
   });
   const environment = (name: string) => ({ 'service.instance.id': 'web-0', 'deployment.environment.name': name });
-  const [first, second] = [start('workers', {}), start('workers', {})];
-  const [production, staging] = [start('web', environment('production')), start('web', environment('staging'))];
+  const first = start('workers', {});
+  const second = start('workers', {});
+  const production = start('web', environment('production'));
+  const staging = start('web', environment('staging'));
   const old = start('deployed', instance('id-1', '1.2'));
   const idle = start('idle', {});
   const round = () => Promise.all([first.add(1), second.add(1), production.add(100), staging.add(1), idle.add(0)]);
