@@ -303,6 +303,10 @@ for (const attribute of [
     assert.equal(await byLabel('idelta(calls_total[1m])'), expected);
     assert.equal(await byLabel(`level * on (instance, job) group_left (${label}) target_info`), expected);
     assert.equal(await valuesOf(cluster, 'sum(increase(adds_total[5m] anchored))'), [101 * 90]);
+    const growth = `increase(adds_total[20m] anchored) * on (instance, job) group_left (${label}) target_info`;
+    assert.equal(await valuesOf(cluster, `sum by (${label}) (${growth})`), [90, 9_000]);
+    // By then, no target_info is left of the series in which the first one began.
+    assert.equal(await valuesOf(cluster, `sum by (${label}) (${growth})`, at + 330_000), [90, 9_000]);
   });
 
 test('two libraries that report one metric in separate requests stay apart', async () => {

@@ -31,11 +31,15 @@ export function* byResource(series: readonly StepSeries[], infos: readonly StepS
     yield labelUnits(one);
   }
   const names = [...naming];
+  // Beside series with a hash, one without is of another resource. Otherwise an aggregation may have dropped the label.
+  const hasHashes = series.some(({ labels }) => 'resource_hash' in labels);
+  const unhashed = hasHashes ? infos.filter(({ labels }) => !('resource_hash' in labels)) : infos;
   const parts = new Map<string, Part>();
   for (const one of series) {
     const key = JSON.stringify(names.map((name) => labelOf(one.labels, name)));
     if (!parts.has(key)) yield 10 * infos.length * (names.length + IDS.length);
-    cached(parts, key, () => ({ series: [], infos: bestFits(one.labels, infos, names) })).series.push(one);
+    const candidates = 'resource_hash' in one.labels ? infos : unhashed;
+    cached(parts, key, () => ({ series: [], infos: bestFits(one.labels, candidates, names) })).series.push(one);
     yield labelUnits(one);
   }
   return [...parts.values()];

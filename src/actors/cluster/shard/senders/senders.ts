@@ -203,7 +203,9 @@ export class Senders {
     const lastMs = series === undefined ? null : this.#holders.lastOf(series, point, hasStart(point));
     if (series === undefined || lastMs === null) return null;
     if (point.timeMs <= lastMs) return { labels: from, isLate: true };
-    const ends = isSameRun(this.#holders.get(series) ?? point, point) && lastMs === this.#newestOf(series);
+    // A range may still have samples of the series that the resource has left, and a join needs their `target_info`.
+    const isInfo = point.definition.metric === 'target_info';
+    const ends = !isInfo && isSameRun(this.#holders.get(series) ?? point, point) && lastMs === this.#newestOf(series);
     return { labels: to, from: { labels: from, lastMs, ends } };
   }
 
