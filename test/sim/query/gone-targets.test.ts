@@ -139,6 +139,7 @@ test('a host that was deleted and forgotten before the first record was dropped 
   assert.is((await deleteHost(world, 'old')).status, 200);
   await passHours(world, 30);
   while (shardOf(world).hosts.has('old' as HostId)) await write(world, 'busy', world.clock.now(), [['load', 1]]);
+  await restart(world);
 
   await runPods(world, ['pod']);
   await passHours(world, 48, 12);
@@ -147,6 +148,8 @@ test('a host that was deleted and forgotten before the first record was dropped 
     ['old retired'],
   );
   assert.equal(await instancesOf(world), ['pod']);
+  const [deletion] = shardOf(world).hosts.get('old' as HostId)?.deletions ?? [];
+  assert.ok(deletion?.beforeMs, 'it counts as a deletion of 0.7.0, so an earlier export keeps the rows');
 });
 
 test('an answer says that it is incomplete while the files cannot name the targets that are gone', async () => {

@@ -22,14 +22,14 @@ export interface HostTable extends TableMarks {
   apply(entry: AppliedEntry): HostChange[];
   /** Removes the samples of hosts that were deleted after this entry, and no later than the entry `through`. */
   hideDeleted(entry: AppliedEntry, through?: LogIndex): AppliedEntry;
-  /** Until the table `deletesByIndex`, removes the records of hosts that were deleted long ago. @returns their ids. */
+  /** Removes the records of hosts that were deleted long ago, but only while `deletesByIndex` is false. @returns their ids. */
   drop(stampMs: Millis): HostId[];
   replace(records: readonly HostRecord[], marks: Partial<TableMarks>): void;
 }
 
-/** The last deletion hides all that the earlier ones do. Those only let a replica that is behind write the same blocks as the others. */
+/** For each host. Readers need only the last deletion. A replica that is behind needs the earlier ones to write the same blocks as the others. */
 const DELETIONS_MAX = 16;
-/** After all entries and samples. Unlike infinity, it can be stored. */
+/** An index after all entries, and a time after all samples. Unlike infinity, it can be stored. */
 const NEVER = Number.MAX_SAFE_INTEGER;
 
 /** Release 0.7.0 hides all samples of a deleted host, and after its return those that are older than that. */
@@ -98,8 +98,10 @@ class Table implements HostTable {
     const isForgotten = isDeleted === true || (change.state === 'retired' && !stateKept);
     const forgottenIndex = isForgotten ? index : before?.forgottenIndex;
     const earlier = before?.deletions;
+    // A host that release 0.7.0 has deleted and forgotten gets its record back (drop-records.ts). That is no new deletion.
+    const deletion = before === undefined && isDeleted !== true ? deletionByTime(change, index) : { index };
     const deletions =
-      isForgotten && this.deletesByIndex ? [...(earlier ?? []), { index }].slice(-DELETIONS_MAX) : earlier;
+      isForgotten && this.deletesByIndex ? [...(earlier ?? []), deletion].slice(-DELETIONS_MAX) : earlier;
     const sinceMs = (stateKept && !isForgotten ? before.stateSinceMs : undefined) ?? stampMs;
     const record: HostRecord = {
       ...change,
