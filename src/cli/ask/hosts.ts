@@ -44,7 +44,7 @@ async function runHosts(values: Values): Promise<number> {
 async function deleteHost(values: Values, hostId: string): Promise<number> {
   const admin = adminClientOf(values);
   await admin.ask(adminDefinition.ForgetHost, { hostId }).finally(() => admin.close());
-  const text = `deleted ${hostId} and its samples. It will be listed again if it reports\nthe bytes leave the disks when their files expire, after --retention-rollups; backups keep them`;
+  const text = `deleted ${hostId} and its samples. It will be listed again if it reports\nthe bytes leave the disks when their files expire, after --retention-rollups. Backups keep them; an export loses them at its next run`;
   process.stdout.write(`${values.switch('json') ? JSON.stringify({ hostId, state: 'retired' }) : text}\n`);
   return 0;
 }

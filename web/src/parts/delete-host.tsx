@@ -53,7 +53,10 @@ function ConfirmDialog(props: DeleteHostProps & { onClose: () => void }) {
     <dialog ref={dialog} onClose={() => props.onClose()}>
       <h2>Delete {hostName(props.hostId)}?</h2>
       <p>This also deletes all samples that it has sent so far. If the host reports again, it reappears.</p>
-      <p>Their bytes leave the disks when their files expire, by default after 400 days. Backups keep them.</p>
+      <p>
+        Their bytes leave the disks when their files expire, by default after 400 days. Backups keep them, but an export
+        loses them at its next run.
+      </p>
       <Problem text={deletion.problem()} />
       <form method="dialog" onSubmit={(event) => void remove(event)}>
         <button type="button" onClick={() => dialog.close()}>

@@ -38,9 +38,9 @@ export interface Batch {
 
 export class HostDraft {
   readonly host: HostId;
-  /** The entry that had deleted the host last when the draft began; 0 if none had. */
+  /** The index of the host's last deletion when the draft began; 0 if there was none. */
   readonly deletedAt: LogIndex;
-  /** True if what the store has is from before that entry. */
+  /** True if the store still has the host's data from before that deletion. */
   readonly #isAnew: boolean;
   readonly #known: WrittenHost;
   readonly #seconds = new Map<number, RowPart[]>();

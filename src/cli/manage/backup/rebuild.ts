@@ -231,6 +231,7 @@ export function positionsWithin(
 ): ControlChange[] {
   return documents.all('position').flatMap((document) => {
     const [index, coveredMs] = migratePosition(JSON.parse(document.body) as Parameters<typeof migratePosition>[0]);
+    // The name of a position ends with the group of its shard.
     const last = lastIndexes.get(document.name.split(' ').at(-1) as GroupId) ?? index;
     return index <= last ? [] : { documentChanged: { ...document, body: JSON.stringify([last, coveredMs]) } };
   });

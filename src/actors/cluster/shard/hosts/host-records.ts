@@ -58,7 +58,7 @@ export function createHostRecords<Entry>(
         ...kept,
         ...update,
         ...(isFirst ? { firstSeenMs: now } : {}),
-        // An entry has one record of a host, so this one replaces the record that deletes it.
+        // An entry has only the last record of a host, so this one must carry on a deletion in the same entry.
         ...(wasDeleted === true && pending.get(host)?.entry === entry ? { isDeleted: true } : {}),
       };
       const isNeeded = isRepeated || update.isDeleted === true;

@@ -1,6 +1,6 @@
 // Takes the rows of deleted hosts out of the files that an export has written earlier. The folder's note lists the deletions that are done.
 //
-// Deletions of releases up to 0.7.0 take nothing out: an export was an archive then.
+// Deletions of releases up to 0.7.0 take nothing out, because those releases promised that an export keeps its rows.
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { hasCode } from '../../../../core/base/errors.ts';
 import { historyFile } from '../../../../core/data/history/files.ts';
