@@ -34,6 +34,7 @@ function snapshotMessages(): Promise<string> {
 /** Replaces the few parts of Node that the simulator uses, and adds `virtual:raft-chart`, which is drawn when the lab is built. */
 const modules: Readonly<Record<string, () => string | Promise<string>>> = {
   'node:os': () => 'export const constants = { errno: { EDQUOT: 122 } };',
+  'node:path': () => "export const dirname = (path) => path.slice(0, path.lastIndexOf('/'));",
   'native-functions': () =>
     `export { crc32c } from ${JSON.stringify(path('../src/core/base/crc32c.ts'))};
      export const nativeWriteDurably = null;`,
@@ -53,8 +54,10 @@ function nameOf(source: string): string | null {
 const forPages = (): Plugin => ({
   name: 'simulator-for-pages',
   enforce: 'pre',
-  resolveId(source) {
+  resolveId(source, importer) {
     const name = nameOf(source);
+    // Vite would only warn, and bundle an empty module.
+    if (name === null && source.startsWith('node:')) this.error(`${importer} imports ${source}. Add it to \`modules\``);
     return name === null ? null : `\0${name}`;
   },
   load: (id) => (id.startsWith('\0') ? modules[id.slice(1)]?.() : null),
