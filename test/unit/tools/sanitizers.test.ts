@@ -15,6 +15,8 @@ test('AddressSanitizer and UBSan find nothing in the C++ code', () => {
   const options = { cwd: packageRoot, encoding: 'utf8' } as const;
   const { status, stdout, stderr } = spawnSync(process.execPath, ['scripts/sanitize.mjs'], options);
   assert.is(status, 0, stdout + stderr);
+  // Without a compiler, the script checks nothing. If that counted as a pass, later runs would leave this file out.
+  assert.match(stdout, '✔ fuzzed blocks', stdout);
 });
 
 test.run();
