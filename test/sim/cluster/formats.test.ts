@@ -4,7 +4,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
 import type { World } from '../../../scenarios/engine/world/world.ts';
-import { openDocuments } from '../../../src/actors/cluster/control/document-store.ts';
+import { openDocuments, openStore } from '../../../src/actors/cluster/control/document-store.ts';
 import type { RaftGroup } from '../../../src/actors/cluster/raft/raft-group.ts';
 import { readIdentity } from '../../../src/actors/base/stores/identity.ts';
 import { type Feature, FEATURES, REQUIRED_FEATURES } from '../../../src/core/features/control/features.ts';
@@ -150,6 +150,18 @@ test('a change right after an upgrade from 0.2.0 is applied by the new rules, al
   const dashboards = openDocuments(dashboardKind, documents);
   await answerOf(cluster, 'the dashboard is stored', dashboards.put('large', tooLargeFor020));
   assert.is(dashboards.all().get('large')?.panels.length, 5);
+});
+
+test('a document that needs a held format is refused with its field, and others of its kind are stored', async () => {
+  const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1 });
+  cluster.start(ONE, { holdsFormats: true });
+  await cluster.until('it is ready', allReady(cluster));
+  const formats = (note: object) => ('colour' in note ? NEW.map((feature) => ({ feature, field: 'colour' })) : []);
+  const notes = openStore({ name: 'note', read: (_, note) => note as object, formats }, cluster.broker(ONE).documents);
+  const save = async (note: object) => notes.write('one', note);
+  const refusal = await answerOf(cluster, 'the refusal', save({ colour: 'red' }).then(String, String));
+  assert.match(refusal, 'colour needs the new formats');
+  await answerOf(cluster, 'the plain note', save({}));
 });
 
 test('a broker of release 0.6.0 is told what to do, and the cluster works again when all are upgraded', async () => {
