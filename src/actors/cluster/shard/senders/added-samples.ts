@@ -19,10 +19,10 @@ import { COUNT_START, timeAt } from '../../../../core/data/series/sample-record.
 import { withLabels } from './resource-names.ts';
 import type { Point } from './series-holders.ts';
 
-/** One sample, or a native histogram, for which its count stands. */
+/** One sample, or one native histogram. A histogram has the definition and the value of its count. */
 export interface DataPoint extends Point {
   readonly definition: SeriesDefinition;
-  /** Those of its samples in the record. */
+  /** The positions of its samples in the record. */
   readonly positions: readonly number[];
 }
 
@@ -89,7 +89,7 @@ export class AddedSamples {
   }
 
   addZero({ definition, positions }: DataPoint, labels: Labels | null, timeMs: Millis): void {
-    const target = labels === null ? definition : withLabels(definition, labels);
+    const target = withLabels(definition, labels);
     if (partOf(definition) === undefined) return this.add(target, timeMs, COUNT_START);
     const joiner = new PartJoiner(positions.map((at) => partOf(definitionAt(this.#source, at)) ?? ''));
     const histogram = joiner.join((part) => this.#source.values[positions[part] ?? 0]);

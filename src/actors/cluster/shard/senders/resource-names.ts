@@ -11,14 +11,15 @@ import { RESOURCE_LABEL, type Sender } from '../../../../core/data/protocols/otl
 import type { SeriesHost, SeriesStore } from '../series/series-store.ts';
 
 interface Name {
-  /** That of the first resource with this name. */
+  /** The `resource.hash` of the first resource with this name. */
   readonly hash: string | undefined;
   lastMs: Millis;
   isShared: boolean;
 }
 
 /** A label of the data point stays. The hash tells the resources apart anyway. */
-export function withLabels(definition: SeriesDefinition, labels: Labels): SeriesDefinition {
+export function withLabels(definition: SeriesDefinition, labels: Labels | null): SeriesDefinition {
+  if (labels === null) return definition;
   const { [RESOURCE_LABEL]: hash } = labels;
   return {
     ...definition,

@@ -19,15 +19,16 @@ import type { Labels } from '../../../../core/data/model/labels.ts';
 import type { Delta } from '../../../../core/data/protocols/otlp-deltas.ts';
 import { SENDER_LABEL, type Sent } from '../../../../core/data/protocols/otlp-sender.ts';
 import { isCountStart, selectSamples, STALE, timeAt } from '../../../../core/data/series/sample-record.ts';
+import { between } from '../../../../core/data/series/sorted-samples.ts';
 import type { SampleFilterPorts } from '../series/sample-filter.ts';
 import type { StoredSeries } from '../series/series-store.ts';
 import { AddedSamples, type DataPoint, pointsByTime } from './added-samples.ts';
 import { continuesCount, CountStarts, hasStart } from './count-starts.ts';
 import { ResourceNames, withLabels } from './resource-names.ts';
-import { type History, isSameRun, type Point, runKey, SeriesHolders } from './series-holders.ts';
+import { isSameRun, type Point, type ReadHistory, runKey, SeriesHolders } from './series-holders.ts';
 
 export interface SendersPorts extends Pick<SampleFilterPorts, 'series' | 'intern'> {
-  readonly historyOf: (series: StoredSeries) => History;
+  readonly historyOf: ReadHistory;
 }
 
 /** Where a data point goes, and what comes before it. */
@@ -40,9 +41,6 @@ interface Place {
   /** True if its run does not become the holder. */
   readonly isLate?: boolean;
 }
-
-const named = (definition: SeriesDefinition, labels: Labels | null): SeriesDefinition =>
-  labels === null ? definition : withLabels(definition, labels);
 
 const ownLabels = (labels: Labels | null, point: Point): Labels => ({
   ...labels,
@@ -88,7 +86,7 @@ export class Senders {
       const held: [SeriesDefinition, Point][] = [];
       for (const point of points) {
         const place = this.#placeOf(host, point, labels);
-        const definition = named(point.definition, place.labels);
+        const definition = withLabels(point.definition, place.labels);
         this.#addEarlier(added, host, point, place);
         if (place.labels === null) kept.push(...point.positions);
         else added.addPoint(point, place.labels);
@@ -152,7 +150,7 @@ export class Senders {
   #placeOf(host: HostId, point: DataPoint, labels: Labels | null): Place {
     const store = this.#ports.series();
     const { definition, timeMs } = point;
-    const home = store.find(host, named(definition, labels));
+    const home = store.find(host, withLabels(definition, labels));
     const holder = this.#holders.get(home);
     const ofOwn = ownLabels(labels, point);
     const isHolder = holder !== undefined && isSameRun(holder, point);
@@ -162,7 +160,7 @@ export class Senders {
     // The resource may have had no further labels until now.
     if (labels !== null && (home === undefined || !this.#isWithin(home, timeMs)))
       for (const before of [ownLabels(null, point), null]) {
-        const moved = this.#moved(store.find(host, named(definition, before)), point, before, labels);
+        const moved = this.#moved(store.find(host, withLabels(definition, before)), point, before, labels);
         if (moved !== null) return moved;
       }
     if (isHolder) return { labels };
@@ -175,9 +173,8 @@ export class Senders {
     if (holder !== undefined && continuesCount(holder, point)) return { labels };
     if (hasStart(point)) {
       // An observed counter has its first value at its start time, and has not counted that.
-      const isObserved = this.#holders
-        .historyOf(home)
-        .some(([time, value]) => time === startMs && !isCountStart(value));
+      const atStart = this.#valueAt(home, startMs);
+      const isObserved = atStart !== undefined && !isCountStart(atStart);
       return { labels: ofOwn, zeroMs: isObserved ? undefined : this.#starts.ofNewSeries(host, point) };
     }
     // The start of a gauge may change with each sample, so only a run that returns is surely another sender.
@@ -195,7 +192,11 @@ export class Senders {
     const holder = this.#holders.get(series);
     if (holder !== undefined) return Math.max(holder.timeMs, series.newest);
     const isCertain = series.proposedMs <= series.newest && Number.isFinite(series.newest);
-    return isCertain ? series.newest : (this.#holders.historyOf(series).at(-1)?.[0] ?? null);
+    return isCertain ? series.newest : (this.#ports.historyOf(series).times.at(-1) ?? null);
+  }
+
+  #valueAt(series: StoredSeries, timeMs: Millis): number | undefined {
+    return between(this.#ports.historyOf(series), timeMs, timeMs).values[0];
   }
 
   /** The place of a point whose run has samples in `series`, and must leave it; null if it has none there. */
@@ -214,15 +215,15 @@ export class Senders {
     if (from === undefined) return;
     const store = this.#ports.series();
     const isHistogram = partOf(point.definition) !== undefined;
-    const left = named(point.definition, from.labels);
+    const left = withLabels(point.definition, from.labels);
     const all = isHistogram
       ? store.partsOf(host, { ...left, labels: withoutPart(left.labels) }).values()
       : [store.find(host, left) as StoredSeries];
     for (const series of all) {
       const { definition } = series.indexed;
-      const last = this.#holders.historyOf(series).find(([time]) => time === from.lastMs)?.[1];
+      const last = this.#valueAt(series, from.lastMs);
       if (last === undefined) continue;
-      if (definition.kind === 'counter') added.add(named(definition, labels), from.lastMs, last);
+      if (definition.kind === 'counter') added.add(withLabels(definition, labels), from.lastMs, last);
       if (from.ends) added.add(definition, point.timeMs, STALE);
     }
   }

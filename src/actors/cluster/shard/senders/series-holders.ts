@@ -3,16 +3,19 @@
 //   a series:   COUNT_START · · · ·   COUNT_START ·   COUNT_START · · ·
 //               └─ first run ─────┘   └─ second ──┘   └─ its holder ──┘
 //
-// Nothing here is replicated. A new leader finds the runs of a counter by these zeros, and otherwise believes the first one that fits.
+// Nothing here is replicated. A new leader finds the runs of a counter by these zeros. Without a zero, it gives the series to the first run
+// whose value continues it.
 import type { Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
-import { isCountStart, isMeasured } from '../../../../core/data/series/sample-record.ts';
+import { firstAtLeast } from '../../../../core/data/history/series-runs.ts';
+import { isCountStart } from '../../../../core/data/series/sample-record.ts';
+import { between, type TimesAndValues } from '../../../../core/data/series/sorted-samples.ts';
 import type { StoredSeries } from '../series/series-store.ts';
 
 export interface Run {
-  /** As in `Sender`. */
+  /** The hash in `Sender.process`. */
   readonly process: number;
-  /** As in `Sent`. */
+  /** In milliseconds, with their fraction; 0 if it has none. */
   readonly start: number;
 }
 
@@ -29,8 +32,8 @@ export interface Holder extends Run {
   readonly former: Map<string, Millis> | null;
 }
 
-/** The stored and the proposed samples of a series, in order of time. */
-export type History = readonly (readonly [timeMs: Millis, value: number])[];
+/** As `SampleFilter.historyOf`. A new leader calls it for every counter, so it must not make an object for each sample. */
+export type ReadHistory = (series: StoredSeries) => TimesAndValues;
 
 export const runKey = ({ process, start }: Run): string => `${process} ${start}`;
 
@@ -38,18 +41,14 @@ export const isSameRun = (a: Run, b: Run): boolean => a.start === b.start && a.p
 
 export class SeriesHolders {
   readonly #holders = new WeakMap<StoredSeries, Holder>();
-  readonly #read: (series: StoredSeries) => History;
+  readonly #historyOf: ReadHistory;
 
-  constructor(read: (series: StoredSeries) => History) {
-    this.#read = read;
+  constructor(historyOf: ReadHistory) {
+    this.#historyOf = historyOf;
   }
 
   get(series: StoredSeries | undefined): Holder | undefined {
     return series && this.#holders.get(series);
-  }
-
-  historyOf(series: StoredSeries): History {
-    return this.#read(series).filter(([, value]) => isMeasured(value));
   }
 
   /** Makes the run of this point the holder. */
@@ -71,22 +70,24 @@ export class SeriesHolders {
     if (holder !== undefined && isSameRun(holder, point)) return holder.timeMs;
     const known = holder?.former?.get(runKey(point));
     if (known !== undefined || !isCounter) return known ?? null;
-    const history = this.historyOf(series);
+    const { times, values } = this.#historyOf(series);
     const startMs = Math.round(point.start);
-    const first = history.findIndex(
-      ([time, value]) => time >= startMs || (time === startMs - 1 && isCountStart(value)),
-    );
-    if (first < 0) return null;
+    let first = firstAtLeast(times, startMs - 1);
+    if (times[first] === startMs - 1 && !isCountStart(values[first])) first++;
+    if (first === times.length) return null;
     // A run without a zero has begun before the samples in memory, or before the upgrade from 0.7.0.
-    const hasZeroBefore = history.some(([, value], at) => at <= first && isCountStart(value));
-    if (hasZeroBefore && (history[first]?.[0] ?? 0) > startMs) return null;
-    const next = history.findIndex(([, value], at) => at > first && isCountStart(value));
-    const span = history.slice(first, next < 0 ? undefined : next);
-    const lastMs = span.at(-1)?.[0] ?? 0;
-    if (holder !== undefined && (next < 0 || [...(holder.former?.values() ?? [])].includes(lastMs))) return null;
+    const hasZeroBefore = values.subarray(0, first + 1).some(isCountStart);
+    if (hasZeroBefore && (times[first] ?? 0) > startMs) return null;
+    let end = first + 1;
+    while (end < values.length && !isCountStart(values[end])) end++;
+    const lastMs = times[end - 1] ?? 0;
+    const isLastRun = end === values.length;
+    if (holder !== undefined && (isLastRun || [...(holder.former?.values() ?? [])].includes(lastMs))) return null;
+    if (isCountStart(values[first])) return lastMs;
     // Without a zero of its own, only its value can show that these are the samples of another run.
-    const before = span.findLast(([time]) => time <= point.timeMs)?.[1] ?? Number.NEGATIVE_INFINITY;
-    const after = span.find(([time]) => time >= point.timeMs)?.[1] ?? Number.POSITIVE_INFINITY;
-    return isCountStart(span[0]?.[1]) || (before <= point.value && point.value <= after) ? lastMs : null;
+    const run = { times: times.subarray(first, end), values: values.subarray(first, end) };
+    const before = between(run, 0, point.timeMs).values.at(-1) ?? Number.NEGATIVE_INFINITY;
+    const after = between(run, point.timeMs, lastMs).values[0] ?? Number.POSITIVE_INFINITY;
+    return before <= point.value && point.value <= after ? lastMs : null;
   }
 }

@@ -8,7 +8,8 @@ import { cached } from '../../../../core/base/cached.ts';
 import type { SampleRecord, Schema } from '../../../../core/data/model/frame.ts';
 import type { BrokerId, HostId, Millis } from '../../../../core/base/ids.ts';
 import { histogramsIn } from '../../../../core/data/histograms/in-records.ts';
-import { selectSamples, STALE, timeAt } from '../../../../core/data/series/sample-record.ts';
+import { isMeasured, selectSamples, STALE, timeAt } from '../../../../core/data/series/sample-record.ts';
+import { filtered, overlaid, type TimesAndValues } from '../../../../core/data/series/sorted-samples.ts';
 import type { RefusedSamples } from '../row-proposal.ts';
 import type { SchemaCache } from '../schemas.ts';
 import { SchemaPart } from './schema-part.ts';
@@ -142,13 +143,17 @@ export class SampleFilter<Entry> {
     return part.select(record);
   }
 
-  /** All that is stored or proposed for a series, in order of time. */
-  historyOf(series: StoredSeries): [timeMs: Millis, value: number][] {
-    const { times, values } = this.#ports.series().samples(series, 0, Number.POSITIVE_INFINITY);
-    const all = new Map(Array.from(times, (time, at) => [time, values[at] ?? Number.NaN]));
+  /** The measured samples that are stored or proposed for a series. The arrays are valid only until the next call at any store. */
+  historyOf(series: StoredSeries): TimesAndValues {
+    const pending = new Map<Millis, number>();
     for (const proposed of this.#proposed.get(series.host.id) ?? [])
-      (proposed.values ??= this.#valuesOf(proposed.record)).get(series)?.forEach((value, time) => all.set(time, value));
-    return [...all].sort(([a], [b]) => a - b);
+      (proposed.values ??= this.#valuesOf(proposed.record))
+        .get(series)
+        ?.forEach((value, time) => pending.set(time, value));
+    const times = Float64Array.from(pending.keys()).sort();
+    const values = times.map((time) => pending.get(time) ?? Number.NaN);
+    const stored = this.#ports.series().samples(series, 0, Number.POSITIVE_INFINITY);
+    return filtered(overlaid(stored, { times, values }), isMeasured);
   }
 
   /** Forgets the entry, because its outcome is known. */
