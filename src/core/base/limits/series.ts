@@ -18,6 +18,8 @@ export const series = {
   idleMs: 10 * 60_000,
   /** A series that has ended stays in memory for this time, so that queries of the last hour need no files. */
   endedKeptMs: 70 * 60_000,
+  /** A shard remembers this many series of OTLP that have left its memory, because their senders may return. */
+  leftMax: 50_000,
   /** The interval at which a shard looks for such series. That takes about 10 ms for 200,000. */
   sweepEveryMs: 30_000,
   /** Series that end or leave memory in one sweep. If there are more, the next sweep follows after `sweepPauseMs`. */
@@ -79,6 +81,8 @@ export const jobs = {
   /** The silence of a sender of OTLP is an outage once it has run for `longRunMs`. If it shuts down in order, it must have run for `batchMaxMs`. */
   longRunMs: 15 * 60_000,
   batchMaxMs: 6 * 60 * 60_000,
+  /** If it sends only deltas, it must have done so for this time without a gap. That includes a night. */
+  busyMs: 24 * 60 * 60_000,
   /** The jobs of hosts for which the leader of a shard follows that. */
   sendersMax: 100_000,
   /** A host without an agent that has reported only once has no known rhythm. Its alert waits this long for a second report. */

@@ -1,7 +1,7 @@
 // Runs on the leader of a shard: learns from the proposals of OTLP whether the silence of a job would be an outage. OTLP has no way to say
 // that a sender ends, so its silence is one only if the sender has run for long, and also sends while it is idle.
 //
-//   deltas only           it is silent whenever nothing happens
+//   deltas only           it is silent whenever nothing happens. But one that has not been idle for a day is missed
 //   a short run           by the start times of its counts, or without any, by the time for which it has reported without a gap
 //   a last early export   an SDK makes one when it is shut down. A batch ends so; a service that has run for many hours is still missed
 //
@@ -27,7 +27,7 @@ interface Run {
   hasStarts: boolean;
 }
 
-const { quietMs, longRunMs, batchMaxMs, sendersMax } = limits.jobs;
+const { quietMs, longRunMs, batchMaxMs, busyMs, sendersMax } = limits.jobs;
 /** The samples of one export are at most this far apart. */
 const EXPORT_MS = 250;
 /** The intervals of a steady sender differ by less than this share. */
@@ -41,6 +41,12 @@ function hasShutDown(run: Run): boolean {
   const [last = 0, usual = 0, earlier = 0] = run.gaps;
   const wasSteady = Math.abs(usual - earlier) < JITTER * usual;
   return wasSteady && last < (1 - 2 * JITTER) * usual && lengthOf(run) < batchMaxMs;
+}
+
+/** Each gap gives a job a new `sinceMs`, unless it reports rarely. A job becomes `silent` only if it was expected to go on. */
+function isNeverIdle(job: HostJob | undefined, deltaMs: Millis): boolean {
+  if (job?.state !== 'reporting') return job?.state === 'silent';
+  return job.intervalMs === undefined && deltaMs - job.sinceMs >= busyMs;
 }
 
 export class SenderRuns {
@@ -66,7 +72,8 @@ export class SenderRuns {
     if (run !== undefined) mayEnd = hasShutDown(run) || !(wasLong || isLong(run));
     // Its other metrics may have stopped, or have become deltas.
     const otherMs = run?.lastMs ?? Number.NEGATIVE_INFINITY;
-    if (deltaMs !== undefined && deltaMs - otherMs > quietMs + (before?.intervalMs ?? 0)) mayEnd = true;
+    if (deltaMs !== undefined && deltaMs - otherMs > quietMs + (before?.intervalMs ?? 0))
+      mayEnd = !isNeverIdle(before, deltaMs);
     return { ...(mayEnd && { mayEnd }), ...(hasDeltas && { hasDeltas }) };
   }
 
