@@ -10,7 +10,20 @@ export const isTargetInfo = ({ labels, histograms }: StepSeries): boolean =>
   labels['__name__'] === 'target_info' && histograms === undefined;
 
 /** A series is not of a resource that has another value for one of these. Other labels may be those of its data point. */
-const IDS = ['service_instance_id', 'service_version', 'process_pid', 'container_id', 'k8s_pod_name', 'resource_hash'];
+const IDS = ['service_instance_id', 'resource_hash'];
+/** A resource without an id also gives these to its series (../protocols/otlp-resources.ts). */
+const ALL_IDS = [...IDS, 'service_version', 'process_pid', 'container_id', 'k8s_pod_name'];
+
+/** An id has no label if it is the `instance`. Without an id, the `instance` is the name of the host or of the service. */
+function hasId(info: Labels): boolean {
+  const { instance, job } = info;
+  const isNamedById = job !== undefined && instance !== (info['host_name'] ?? job.split('/').at(-1));
+  return 'service_instance_id' in info || isNamedById;
+}
+
+/** The value that a series has from its resource. It gets a prefix if the data point has a label of the same name. */
+const attributeOf = (labels: Labels, name: string): string | undefined =>
+  labelOf(labels, `resource_${name}`) ?? labelOf(labels, name);
 
 interface Part {
   readonly series: StepSeries[];
@@ -36,8 +49,8 @@ export function* byResource(series: readonly StepSeries[], infos: readonly StepS
   const unhashed = hasHashes ? infos.filter(({ labels }) => !('resource_hash' in labels)) : infos;
   const parts = new Map<string, Part>();
   for (const one of series) {
-    const key = JSON.stringify(names.map((name) => labelOf(one.labels, name)));
-    if (!parts.has(key)) yield 10 * infos.length * (names.length + IDS.length);
+    const key = JSON.stringify(names.map((name) => attributeOf(one.labels, name)));
+    if (!parts.has(key)) yield 10 * infos.length * (names.length + ALL_IDS.length);
     const candidates = 'resource_hash' in one.labels ? infos : unhashed;
     cached(parts, key, () => ({ series: [], infos: bestFits(one.labels, candidates, names) })).series.push(one);
     yield labelUnits(one);
@@ -49,11 +62,12 @@ export function* byResource(series: readonly StepSeries[], infos: readonly StepS
 function bestFits(labels: Labels, infos: readonly StepSeries[], names: readonly string[]): StepSeries[] {
   const isOfAgent = (info: StepSeries) =>
     !('job' in info.labels) && !names.some((name) => name !== 'instance' && name in info.labels);
+  const agrees = (info: StepSeries, name: string) => info.labels[name] === attributeOf(labels, name);
   const contradicts = (info: StepSeries) =>
-    IDS.some((name) => name in labels && (info.labels[name] ?? labels[name]) !== labels[name]);
+    (hasId(info.labels) ? IDS : ALL_IDS).some((name) => name in labels && name in info.labels && !agrees(info, name));
   const resources = infos.filter((info) => !isOfAgent(info) && !contradicts(info));
   const fitOf = (info: StepSeries) =>
-    names.reduce((sum, name) => (name in info.labels ? sum + (info.labels[name] === labels[name] ? 1 : -1) : sum), 0);
+    names.reduce((sum, name) => (name in info.labels ? sum + (agrees(info, name) ? 1 : -1) : sum), 0);
   const fits = resources.map(fitOf);
   const best = fits.reduce((a, b) => Math.max(a, b), Number.NEGATIVE_INFINITY);
   return [...infos.filter(isOfAgent), ...resources.filter((_, at) => fits[at] === best)];
