@@ -6,6 +6,7 @@ import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
 import type { World } from '../../../scenarios/engine/world/world.ts';
 import type { BrokerId } from '../../../src/core/base/ids.ts';
 import { vedette } from '../../../src/core/data/proto/proto.ts';
+import { orders, requestOf } from '../../support/deltas.ts';
 import { switchOff } from '../../support/rules-off.ts';
 import { allReady, answerOf, started } from '../../support/scenes.ts';
 import { write } from '../../support/stored-samples.ts';
@@ -354,10 +355,7 @@ test('a request whose series outgrow one entry by their senders’ labels is sto
 });
 
 test('counts and the join with target_info are right across a deployment, also from files and after a long silence', async () => {
-  const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, history: true, heartbeatMs: 1_000 });
-  cluster.start(cluster.ids[0] as BrokerId);
-  await cluster.until('it is ready', allReady(cluster));
-  await switchOff(cluster, () => true);
+  const cluster = await withFiles();
   const at = cluster.clock.now() - 240_000;
   const of = (job: string, id: string, version: string) => ({
     'host.name': 'app-2',
@@ -398,6 +396,78 @@ test('counts and the join with target_info are right across a deployment, also f
   const nowS = Math.floor((cluster.clock.now() - at) / 1_000);
   for (const second of [nowS - 10, nowS]) await report(of('blog', 'id-3', '4'), 0, second);
   assert.equal(await valuesOf(cluster, 'increase(adds_total[1m] anchored)'), [10]);
+});
+
+/** One broker with files, so that series can leave its memory. */
+async function withFiles(): Promise<World> {
+  const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, history: true, heartbeatMs: 1_000 });
+  cluster.start(cluster.ids[0] as BrokerId);
+  await cluster.until('it is ready', allReady(cluster));
+  await switchOff(cluster, () => true);
+  return cluster;
+}
+
+test('series that have left memory change no growth: of workers that return, of a repeated delta, or of a new series', async () => {
+  const cluster = await withFiles();
+  const [id] = cluster.ids as [BrokerId];
+  const at = cluster.clock.now() - 60_000;
+  const report = (worker: number, timeMs: number, count: number) =>
+    send(cluster, resource(SHOP, counts(span(at - DAY_MS + worker, timeMs), count)));
+  const order = (timeMs: number, count: number) =>
+    write(cluster, id, requestOf([orders(timeMs - 10_000, timeMs, count)]));
+  function blog(...names: string[]) {
+    const metrics = names.map((name) => counter(span(at - DAY_MS, cluster.clock.now()), 40, name));
+    return send(cluster, resource({ 'service.name': 'blog' }, metrics));
+  }
+  await report(1, at, 100);
+  await report(2, at, 1e6);
+  for (const [turn, count] of [1_000, 5, 7].entries()) await order(at + 10_000 * turn, count);
+  await blog('drafts', 'posts');
+  for (let minute = 0; minute < 125; minute += 5) {
+    await cluster.advance(5 * 60_000);
+    await blog('posts');
+  }
+  const store = cluster.broker(id).shards.get(0)?.series;
+  assert.equal([store?.seriesCount('shop' as never), store?.seriesCount('blog' as never)], [0, 1]);
+
+  await cluster.advance(10_000);
+  const now = cluster.clock.now();
+  await report(2, now - 1_000, 1e6 + 20);
+  await report(1, now, 103);
+  assert.equal(await increases(cluster, now, '[3h] anchored'), [23, 23, 23, 23]);
+
+  assert.match((await order(at + 10_000, 5)).reason ?? '', 'comes too late');
+  await order(now, 2);
+  assert.equal(await valuesOf(cluster, 'increase(orders_total[3h] anchored)'), [1_014]);
+
+  await blog('posts', 'faults');
+  assert.equal(await valuesOf(cluster, 'increase(faults_total[5m])'), [40]);
+});
+
+test('a label of a data point that is named like an id of its resource does not keep it from its target_info', async () => {
+  const cluster = await started(1, 1, 1);
+  const at = cluster.clock.now() - 60_000;
+  const point = { ...span(0, at), attributes: attributesOf({ 'k8s.pod.name': 'watched' }) };
+  const operator = { 'k8s.pod.name': 'operator-1', team: 'data' };
+  await send(cluster, resource({ 'service.name': 'unnamed', ...operator }, [gauge(point, 1)]));
+  await send(
+    cluster,
+    resource({ 'service.name': 'named', 'service.instance.id': 'a', ...operator }, [gauge(point, 2)]),
+  );
+  assert.equal(await valuesOf(cluster, 'level * on (instance, job) group_left (team) target_info'), [1, 2]);
+});
+
+test('a new series with the start of its process counts from zero also under a new leader', async () => {
+  const cluster = await started(1, 1, 1);
+  const [id] = cluster.ids as [BrokerId];
+  const at = cluster.clock.now() - 120_000;
+  const old = (timeMs: number) => span(at - DAY_MS, timeMs);
+  await send(cluster, resource(SHOP, [counter(old(at), 1e6)]));
+  cluster.crash(id);
+  cluster.start(id);
+  await cluster.until('it is ready', allReady(cluster));
+  await send(cluster, resource(SHOP, [counter(old(at + 60_000), 40, 'faults'), counter(old(at + 60_000), 1e6)]));
+  assert.equal(await valuesOf(cluster, 'increase(faults_total[5m])'), [40]);
 });
 
 test.run();

@@ -16,6 +16,7 @@ import type { Labels } from '../../../../core/data/model/labels.ts';
 import { identityOf } from '../../../../core/data/prometheus/selector.ts';
 import type { Sent } from '../../../../core/data/protocols/otlp-sender.ts';
 import { COUNT_START, timeAt } from '../../../../core/data/series/sample-record.ts';
+import type { StoredSeries } from '../series/series-store.ts';
 import { withLabels } from './resource-names.ts';
 import type { Point } from './series-holders.ts';
 
@@ -29,10 +30,17 @@ export interface DataPoint extends Point {
 const definitionAt = ({ schema, columns }: SampleRecord, at: number): SeriesDefinition =>
   schema.series[columns[at] ?? 0] as SeriesDefinition;
 
-/** One list for each time, because a point's place depends on the earlier points of its series. */
-export function pointsByTime(record: SampleRecord, { sender, starts }: Sent): DataPoint[][] {
+/**
+ * Each list has one time, because a point's place depends on the earlier points of its series. New series come after the stored ones of
+ * their time, which show a new leader that their sender has reported before (count-starts.ts).
+ */
+export function pointsInTurns(
+  record: SampleRecord,
+  { sender, starts }: Sent,
+  find: (column: number) => StoredSeries | undefined,
+): DataPoint[][] {
   const histograms = new Map(histogramsIn(record).flatMap((all) => all.map((at) => [at, all] as const)));
-  const byTime = new Map<Millis, DataPoint[]>();
+  const byTime = new Map<Millis, Record<'stored' | 'fresh', DataPoint[]>>();
   record.values.forEach((value, at) => {
     const definition = definitionAt(record, at);
     const parts = histograms.get(at);
@@ -46,9 +54,10 @@ export function pointsByTime(record: SampleRecord, { sender, starts }: Sent): Da
       timeMs,
       value,
     };
-    cached(byTime, timeMs, () => []).push(point);
+    const { stored, fresh } = cached(byTime, timeMs, () => ({ stored: [], fresh: [] }));
+    (find(record.columns[at] ?? 0) === undefined ? fresh : stored).push(point);
   });
-  return [...byTime.values()];
+  return [...byTime.values()].flatMap(({ stored, fresh }) => [stored, fresh].filter(({ length }) => length > 0));
 }
 
 export type Sample = readonly [definition: SeriesDefinition, timeMs: Millis, value: number];

@@ -29,14 +29,25 @@ export class CountStarts {
   readonly #witnesses = new BoundedMap<string, StoredSeries>(namesMax);
   /** For each job and metric, its brief counts against those without a length. */
   readonly #balances = new BoundedMap<string, number>(namesMax);
+  #renewedMs = 0;
 
   /** Call it when a run has begun to write a series. */
   note(series: StoredSeries, point: Point): void {
     const { host, indexed } = series;
     if (point.start === 0 || indexed.definition.kind !== 'counter') return;
-    const keys = [ofRun(host.id, point)];
-    if (Math.round(point.start) < point.timeMs) keys.push(ofMetric(host.id, point, indexed.definition));
-    for (const key of keys) if (!isInMemory(this.#witnesses.use(key))) this.#witnesses.set(key, series);
+    this.#offer(ofRun(host.id, point), series);
+    if (Math.round(point.start) < point.timeMs) this.#offer(ofMetric(host.id, point, indexed.definition), series);
+  }
+
+  /** Call it when a run goes on. Its witness may leave memory, or give way to those of other runs. Once for each export is enough. */
+  renew(series: StoredSeries, point: Point): void {
+    if (point.timeMs === this.#renewedMs || point.start === 0 || series.indexed.definition.kind !== 'counter') return;
+    this.#renewedMs = point.timeMs;
+    this.#offer(ofRun(series.host.id, point), series);
+  }
+
+  #offer(key: string, witness: StoredSeries): void {
+    if (!isInMemory(this.#witnesses.use(key))) this.#witnesses.set(key, witness);
   }
 
   /** For a series that has no samples in memory. */

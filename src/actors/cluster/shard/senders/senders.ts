@@ -22,7 +22,7 @@ import { isCountStart, selectSamples, STALE, timeAt } from '../../../../core/dat
 import { between } from '../../../../core/data/series/sorted-samples.ts';
 import type { SampleFilterPorts } from '../series/sample-filter.ts';
 import type { StoredSeries } from '../series/series-store.ts';
-import { AddedSamples, type DataPoint, pointsByTime } from './added-samples.ts';
+import { AddedSamples, type DataPoint, pointsInTurns } from './added-samples.ts';
 import { continuesCount, CountStarts, hasStart } from './count-starts.ts';
 import { ResourceNames, withLabels } from './resource-names.ts';
 import { isSameRun, type Point, type ReadHistory, runKey, SeriesHolders } from './series-holders.ts';
@@ -80,7 +80,7 @@ export class Senders {
       if (hasRoom) this.#noteValues(record, sent);
       return hasRoom;
     }
-    for (const points of pointsByTime(record, sent)) {
+    for (const points of pointsInTurns(record, sent, store.lookUp(host, record.schema))) {
       const added = new AddedSamples(record);
       const kept: number[] = [];
       const held: [SeriesDefinition, Point][] = [];
@@ -139,6 +139,7 @@ export class Senders {
       return this.#holders.note(series, point);
     }
     if (point.timeMs <= holder.timeMs) return;
+    this.#starts.renew(series, point);
     const { definition } = series.indexed;
     // The sum of a histogram falls with each negative observation.
     if (point.value < holder.value && definition.kind === 'counter' && !definition.metric.endsWith('_sum'))
@@ -154,8 +155,7 @@ export class Senders {
     const holder = this.#holders.get(home);
     const ofOwn = ownLabels(labels, point);
     const isHolder = holder !== undefined && isSameRun(holder, point);
-    const own = isHolder ? undefined : store.find(host, withLabels(definition, ofOwn));
-    if (own !== undefined && this.#isWithin(own, timeMs)) return { labels: ofOwn };
+    if (!isHolder && this.#hasOwn(host, withLabels(definition, ofOwn), timeMs)) return { labels: ofOwn };
     if (point.value === STALE) return { labels };
     // The resource may have had no further labels until now.
     if (labels !== null && (home === undefined || !this.#isWithin(home, timeMs)))
@@ -180,6 +180,13 @@ export class Senders {
     // The start of a gauge may change with each sample, so only a run that returns is surely another sender.
     if (holder !== undefined && point.start > 0 && timeMs >= newestMs) this.#warn(home, 'has start times that overlap');
     return { labels };
+  }
+
+  /** A run returns to its own series also if that has left memory. Otherwise it would continue the count of another run. */
+  #hasOwn(host: HostId, definition: SeriesDefinition, timeMs: Millis): boolean {
+    const store = this.#ports.series();
+    const own = store.find(host, definition);
+    return (own !== undefined && this.#isWithin(own, timeMs)) || store.leftAt(host, definition) !== undefined;
   }
 
   /** False for a time before the first sample. The run may have been in another series then. */

@@ -99,6 +99,8 @@ export class DeltaTotals {
     const memory = main.recent.stored && this.#memories.get(main.recent.stored);
     const floor = store.hosts.get(host)?.floor ?? store.floor ?? Number.NEGATIVE_INFINITY;
     const times = new DeltaTimes(totals, memory?.fingerprints, floor);
+    // After a wrong clock, only the floor is set back.
+    const leftMs = Math.min(store.leftAt(host, main.definition) ?? Number.NEGATIVE_INFINITY, floor);
     const { placed } = times;
     const outcomes: DeltaOutcome[] = [];
     const workMax = this.work + 4 * samplesAtOnce;
@@ -109,7 +111,7 @@ export class DeltaTotals {
       const { timeMs, isRepeat } = times.find(delta);
       this.work += LOOK_SAMPLES + (1 + timeMs - delta.timeMs) * totals.signs.length;
       if (isRepeat) outcomes.push('repeat');
-      else if (!times.knowsTotalAt(delta.timeMs))
+      else if (delta.timeMs <= leftMs || !times.knowsTotalAt(delta.timeMs))
         outcomes.push(tooLate(delta, 'the totals of its time have left memory'));
       else {
         if (placed.length === 0) {

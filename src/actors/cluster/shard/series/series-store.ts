@@ -6,13 +6,16 @@
 // Each replica decides by itself when series end and leave memory. That changes where a query finds samples, but not which it finds.
 import { BoundedMap } from '../../../../core/base/bounded-map.ts';
 import { cached } from '../../../../core/base/cached.ts';
-import { partOf, withoutPart } from '../../../../core/data/histograms/parts.ts';
+import { COUNT_PART, partOf, withoutPart } from '../../../../core/data/histograms/parts.ts';
 import { unpack } from '../../../../core/data/model/series-codec.ts';
 import type { HostRows, SampleRecord, Schema, SeriesDefinition } from '../../../../core/data/model/frame.ts';
 import type { HostId, Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
 import { identityOf } from '../../../../core/data/prometheus/selector.ts';
+import { SENDER_LABEL } from '../../../../core/data/protocols/otlp-sender.ts';
+import { definitionHash } from '../../../../core/data/series/definition-map.ts';
 import { definitionHeapMax } from '../../../../core/data/series/definition-pool.ts';
+import { deltaMetricOf } from '../../../../core/data/series/delta-metrics.ts';
 import { STALE, timeAt } from '../../../../core/data/series/sample-record.ts';
 import { type Indexed, SeriesIndex } from '../../../../core/data/series/series-index.ts';
 import type { TimesAndValues } from '../../../../core/data/series/sorted-samples.ts';
@@ -26,7 +29,7 @@ import { type ChainSlots, SampleChain } from './sample-chain.ts';
 import type { SeriesLimits, SeriesUse } from './series-limits.ts';
 import { raiseFloor, type SeriesMemory } from './series-memory.ts';
 
-const { idleMs, endedKeptMs, sweepSeriesMax } = limits.series;
+const { idleMs, endedKeptMs, leftMax, sweepSeriesMax } = limits.series;
 /** An estimate of the memory for a series with its columns in schemas. */
 const SERIES_BYTES = 250;
 
@@ -71,6 +74,8 @@ export class SeriesStore implements RecordStore {
   floor: Millis | null = null;
   readonly deltaMetrics = new BoundedMap<number, true>(limits.deltas.metricsMax);
   readonly #hosts = new Map<HostId, SeriesHost>();
+  /** See `leftAt`. It is in no snapshot. */
+  readonly #left = new BoundedMap<string, Millis>(leftMax);
   readonly #memory: SeriesMemory;
   /** This store's share of the memory's `otherBytes`. */
   #bytes = 0;
@@ -109,6 +114,11 @@ export class SeriesStore implements RecordStore {
     const host = this.#hosts.get(id);
     const indexed = host && this.index.find(definition);
     return indexed && host?.series.get(indexed);
+  }
+
+  /** The time of the last sample of a series that has left memory. It is known only for totals of deltas, and for series with `SENDER_LABEL`. */
+  leftAt(id: HostId, definition: SeriesDefinition): Millis | undefined {
+    return this.#left.size === 0 ? undefined : this.#left.get(leftKey(id, definition));
   }
 
   /** The parts that the native histograms of a series have, by their names. */
@@ -283,7 +293,10 @@ export class SeriesStore implements RecordStore {
         }
         // A series whose proposal has failed has no samples at all.
         const isGone = series.highest <= (host.floor ?? Number.NEGATIVE_INFINITY);
-        if (isShort || isGone || (age > endedKeptMs && series.highest < inFilesBeforeMs)) dropped.push(series);
+        if (isShort || isGone || (age > endedKeptMs && series.highest < inFilesBeforeMs)) {
+          dropped.push(series);
+          this.#noteLeft(series);
+        }
       }
     }
     this.#drop(dropped);
@@ -369,6 +382,12 @@ export class SeriesStore implements RecordStore {
     series.host.activeSeries--;
   }
 
+  #noteLeft({ host, indexed: { definition }, newest }: StoredSeries): void {
+    if ((partOf(definition) ?? COUNT_PART) !== COUNT_PART) return;
+    const isTotal = this.deltaMetrics.size > 0 && this.deltaMetrics.has(deltaMetricOf(definition));
+    if (isTotal || SENDER_LABEL in definition.labels) this.#left.set(leftKey(host.id, definition), newest);
+  }
+
   #drop(dropped: readonly StoredSeries[]): void {
     const definitions = new Set<Indexed<StoredSeries>>();
     for (const series of dropped) {
@@ -388,6 +407,8 @@ export class SeriesStore implements RecordStore {
       if (indexed.series.length === 0) this.#account(0, 0, -definitionHeapMax(indexed.bytes));
   }
 }
+
+const leftKey = (host: HostId, definition: SeriesDefinition): string => `${host} ${definitionHash(definition)}`;
 
 /** Keeps `parts` of the host up to date, if it has them. */
 function notePart(series: StoredSeries, isStored: boolean): void {
