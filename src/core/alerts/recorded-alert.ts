@@ -8,7 +8,7 @@ export type AlertState = 'pending' | 'firing' | 'recovering' | 'silenced' | 'end
 
 /** What an alert is about, and what that depends on (inhibitions/ties.ts). */
 export interface Ties {
-  /** The host that its check belongs to; '' for other alerts. */
+  /** The host that its check, its exporter or its label `host` stands for; '' for other alerts. */
   readonly host: string;
   /** Such as `unit nginx.service`. Stored data depends on these words. */
   readonly things: string[];

@@ -8,6 +8,7 @@ import type { World } from '../../../scenarios/engine/world/world.ts';
 import { compressSnappy } from '../../../src/actors/base/stores/snappy.ts';
 import type { BrokerId } from '../../../src/core/base/ids.ts';
 import { prometheus, vedette } from '../../../src/core/data/proto/proto.ts';
+import { watchedWorld } from '../../support/machines.ts';
 import { allReady, answerOf, listHosts, startAgent } from '../../support/scenes.ts';
 import { storedParts } from '../../support/stored-parts.ts';
 
@@ -129,6 +130,29 @@ test('its machines are listed, ranked and watched as hosts; what names no machin
     late.map((text) => `${text.split(':')[0]} ${/tele-\d/.exec(text)?.[0]}`),
     ['full tele-2', 'host-offline tele-2'],
     late.join('\n'),
+  );
+});
+
+test('the alert of a PromQL rule belongs to the machine in its label host, so a silence of that host covers it', async () => {
+  const { cluster, broker, ask: answer, news, get } = await watchedWorld();
+  const rule = { promql: 'mem_used_percent', threshold: 90, for: '0s' };
+  await answer(broker().alerts.putRule('full', rule, undefined));
+  const silence = await call(cluster, '/api/v1/silences', { method: 'POST', body: { hosts: ['tele-1'], for: '1h' } });
+  assert.equal(silence.status, 200, silence.text);
+  for (let round = 0; round < 4; round++) {
+    await write(
+      cluster,
+      ['tele-1', 'tele-2'].flatMap((host) => machine(host, round)),
+    );
+    await cluster.advance(15_000);
+  }
+  const { alerts } = await get<{ alerts: Labels[] }>('/api/v1/alerts');
+  assert.deepEqual(alerts.map(({ checkHost }) => checkHost).sort(), ['tele-1', 'tele-2']);
+  assert.deepEqual(
+    news()
+      .join()
+      .match(/tele-\d/g),
+    ['tele-2'],
   );
 });
 

@@ -161,6 +161,13 @@ test('the metric of a rule becomes a query, with its globs and hosts', () => {
     );
 });
 
+test("a query for each host also tells Telegraf's machines apart", () => {
+  assert.is(
+    hostValuesQuery({ metric: 'mem_free', hosts: '', fn: '', seconds: 60, each: 'host', hasDerived: false }),
+    'sum by (instance) (mem_free{__instance__=~".*"})',
+  );
+});
+
 test("a rule over all hosts combines them alike in its chart and in Prometheus's API", () => {
   for (const fn of ['avg', 'min', 'max', 'sum', 'count', 'last', 'rate', 'increase', 'p50', 'p999']) {
     const listed = ruleQuery(parseRule('r', { metric: 'load', fn, window: '1m', threshold: 1, together: true }));

@@ -74,6 +74,9 @@ export const derivedMatchers = (metric: string): string[] =>
       ]
     : [];
 
+/** With this matcher, Telegraf's series have their host as `instance` (src/core/data/prometheus/host-label.ts). */
+export const WITH_INSTANCE = '__instance__=~".*"';
+
 export interface HostValues {
   /** Selectors of vedette's API, with commas. */
   readonly metric: string;
@@ -92,7 +95,9 @@ export function hostValuesQuery({ metric, measure, hosts, fn, seconds, each, has
   const quantile = /^p(\d+)$/.exec(fn)?.[1];
   const parts = listIn(metric).map((written) => {
     const more = hasDerived && !written.includes('derived_from') ? derivedMatchers(written) : [];
-    const series = translate(written, [hosts, ...more], measure);
+    // The names of agents and of OTLP have dots, and always an `instance`.
+    const needsInstance = (hosts !== '' || each === 'host') && !/^[^{]*\./.test(written);
+    const series = translate(written, [hosts, ...more, needsInstance ? WITH_INSTANCE : ''], measure);
     if (fn === '') return series;
     const samples = series + rangeOf(seconds);
     if (quantile !== undefined) return `quantile_over_time(0.${quantile}, ${samples})`;

@@ -9,7 +9,7 @@ import { endpointOf, type FindHost, type NamedHost, ownerOf } from '../../featur
 import { lacksUpstream } from '../../features/checks/probe.ts';
 import type { Verdict } from '../../features/checks/vote.ts';
 import type { Millis } from '../../base/ids.ts';
-import { instanceName } from '../../base/instances.ts';
+import { hostIdFrom, instanceName } from '../../base/instances.ts';
 import { findLabel } from '../../data/model/labels.ts';
 import { limits } from '../../base/limits.ts';
 import { isLoopback } from '../../base/net/loopback.ts';
@@ -258,11 +258,19 @@ function machineOf(target: string, { hosts, findHost }: Surroundings): string {
   return name === undefined || hosts.get(target)?.kind !== 'target' ? '' : findHost(name);
 }
 
-/** Of users' rules, only those about checks and offline hosts have ties. Nobody knows what the others mean by their labels. */
+/** Telegraf's series have no `instance`, and name their machine in the label `host`. */
+function labelTies({ labels }: Tied, before: Ties, { hosts, isComplete }: Surroundings): Ties {
+  if (labels['host'] === undefined) return NO_TIES;
+  const host = hostIdFrom(labels['host']);
+  const isMachine = hosts.get(host)?.kind === 'host' || (!isComplete && before.host === host);
+  return isMachine ? { ...NO_TIES, host } : NO_TIES;
+}
+
+/** Of users' rules, only those about checks and offline hosts have things and needs. Nobody knows what the others mean by their labels. */
 function tiesNow(alert: Tied, rule: Rule | undefined, before: Ties, around: Surroundings): Ties {
   if (rule === undefined) return before;
   if (rule.metric.startsWith('vedette.check.')) return checkTies(alert, rule, before, around);
-  if (alert.host === '') return NO_TIES;
+  if (alert.host === '') return rule.promql === '' ? NO_TIES : labelTies(alert, before, around);
   if (watchesOffline(rule)) return { ...NO_TIES, things: [`host ${instanceName(alert.host)}`], lagMs: usualLagMs };
   if (!rule.isBuiltIn) return NO_TIES;
   if (rule.about === 'site') return siteTies(alert, around);

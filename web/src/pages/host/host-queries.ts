@@ -1,6 +1,6 @@
 // Writes the queries that draw the lines of a host's charts in Explore.
 import { isAgents, type Measure } from '../../panels/promql-names.ts';
-import { equals, rangeOf, selector, translate } from '../../panels/write-query.ts';
+import { equals, rangeOf, selector, translate, WITH_INSTANCE } from '../../panels/write-query.ts';
 import { isDerived } from '../../store/agent-series.ts';
 import { usualStep } from '../../store/gaps.ts';
 import type { Column } from '../../store/host-rows.ts';
@@ -31,6 +31,7 @@ export function queryWriter({ hostId, times, columns, step, measure }: Drawn): W
     const own = columns.filter(({ series }) => series.metric === metric).map(({ series }) => series);
     const hasDerived = own.some(isDerived);
     const all = [equals('instance', hostName(hostId)), ...matchers, hasDerived ? 'vedette_derived_from!=""' : ''];
+    if (own.some(({ labels }) => Object.hasOwn(labels, '__instance__'))) all.push(WITH_INSTANCE);
     const isVerbatim = own.some(({ labels }) => Object.hasOwn(labels, '__utf8__'));
     const series = isVerbatim ? selector(metric, ...all) : translate(written, all, measure);
     const isScraped = hasDerived || !(isAgents(metric) || hostId.startsWith('vedette/'));

@@ -128,7 +128,7 @@ const Alert = z.object({
   hold: hold.exactOptional().describe('Why it stays pending, or has stayed so, and until when at the latest.'),
   textNow: text.exactOptional().describe('The text with the current reason, if `text` has an earlier one.'),
   endNote: text.exactOptional().describe('The reason why it has ended although its problem lasts.'),
-  checkHost: text.exactOptional().describe('The host that its check belongs to.'),
+  checkHost: text.exactOptional().describe('The host that its check, its exporter or its label `host` stands for.'),
   labels: labels.describe('The labels of the series. Empty for a rule with `metric` and one alert for each host.'),
   to: texts.describe('The receivers that must be notified.'),
   notified: texts,
