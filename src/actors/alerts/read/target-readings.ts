@@ -17,7 +17,16 @@ import { serviceNamed, SERVICES } from '../../../core/host/services/catalog.ts';
 import type { HostAnswer } from '../../query/queries/fetch-hosts.ts';
 import type { AlertContext } from '../context.ts';
 import type { HostList } from './host-list.ts';
-import { goingOn, hasAgent, isReporting, type Jobs, jobsOf, silentReading } from './silent-jobs.ts';
+import {
+  goingOn,
+  hasAgent,
+  isReporting,
+  type Jobs,
+  jobsOf,
+  type Machines,
+  machinesOf,
+  silentReading,
+} from './silent-jobs.ts';
 import type { Reading } from './reading.ts';
 
 export interface TargetReadingsPorts extends Pick<AlertContext, 'clock' | 'rules'> {
@@ -127,14 +136,22 @@ function createServiceHolds({ alerts, rules, clock }: TargetReadingsPorts) {
   };
 }
 
-export function createTargetReadings(ports: TargetReadingsPorts, list: HostList) {
+/** The function returns the jobs in the current list of hosts. */
+function followJobs({ clock }: TargetReadingsPorts, list: HostList): () => Jobs {
   const known = new WeakMap<object, Jobs>();
-  const serviceHolds = createServiceHolds(ports);
   const stoppedMs = new Map<string, Millis>();
-  const jobs = (): Jobs =>
-    cached(known, list.current(), () =>
-      jobsOf([...list.current().values(), ...list.removed()], stoppedMs, ports.clock.now()),
-    );
+  let machines: Machines = new Map();
+  function read(): Jobs {
+    const hosts = [...list.current().values(), ...list.removed()];
+    machines = machinesOf(hosts, machines);
+    return jobsOf(hosts, machines, stoppedMs, clock.now());
+  }
+  return () => cached(known, list.current(), read);
+}
+
+export function createTargetReadings(ports: TargetReadingsPorts, list: HostList) {
+  const serviceHolds = createServiceHolds(ports);
+  const jobs = followJobs(ports, list);
   const isOn = (test: (rule: Rule) => boolean) => [...ports.rules().values()].some((rule) => !rule.off && test(rule));
   const silenceOf = (job: HostJob) => jobs().silent.get(jobName(job)) ?? jobs().silent.get(sentJobName(job));
 
