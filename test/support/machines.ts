@@ -22,6 +22,7 @@ const SERIES = [
 export interface MachineOptions {
   readonly hostname?: string;
   readonly bootMs?: number;
+  readonly machineId?: string;
   readonly jobs?: readonly object[];
   /** The growth of `orders_total` in a second. */
   readonly rate?: number;
@@ -72,6 +73,7 @@ function machineIn(cluster: World, name: string, options: MachineOptions = {}) {
       disk: state.disk,
       file: { load: () => state.saved, save: (_, text) => void (state.saved = text) },
       lastUsedMs: state.lastUsedMs,
+      machineId: options.machineId,
       log: (line) => void said.push(line),
       collect: (timestamp) => ({
         timestamp,

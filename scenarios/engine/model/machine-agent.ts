@@ -16,7 +16,7 @@ import { createInspector } from '../../../src/streams/charts/inspector.ts';
 
 export interface MachineAgentPorts
   extends Pick<AgentPorts, 'brokers' | 'clock' | 'random'>,
-    Pick<OwnNamePorts, 'file' | 'lastUsedMs'>,
+    Pick<OwnNamePorts, 'file' | 'lastUsedMs' | 'machineId'>,
     Pick<ScraperPorts, 'isNear'>,
     Pick<Collector, 'collect'> {
   readonly hostId: string;

@@ -23,6 +23,8 @@ export interface OwnNamePorts
   readonly newKey: () => string;
   /** The last change of the directory before this start; 0 if it is new. Release 0.7.0 saved no name, so the brokers go by this time. */
   readonly lastUsedMs: Millis;
+  /** The text of /etc/machine-id, if there is one. A directory that another machine has used under another name is a copy. */
+  readonly machineId?: string | undefined;
 }
 
 export interface OwnName {
@@ -35,6 +37,7 @@ export interface OwnName {
 interface Saved {
   readonly name: string;
   readonly key: string;
+  readonly machineId?: string;
   /** The earlier names that the brokers have not heard of yet. */
   readonly former: readonly { readonly formerId: string; readonly formerKey: string; readonly leftMs: Millis }[];
 }
@@ -46,19 +49,22 @@ const DEADLINE_MS: Millis = 10_000;
 
 export const directoryIdOf = (key: string): string => createHash('sha256').update(key).digest('hex').slice(0, 32);
 
-function savedAtStart({ hostId, file, newKey, lastUsedMs, clock }: OwnNamePorts): Saved {
+function savedAtStart({ hostId, file, newKey, lastUsedMs, machineId = '', clock }: OwnNamePorts): Saved {
   const found = tryJson(file.load(ANY_BOOT));
   const isWhole = isObject(found) && typeof found['key'] === 'string' && Array.isArray(found['former']);
   const before = isWhole ? (found as unknown as Saved) : null;
-  if (before?.name === hostId) return before;
+  function save(saved: Saved): Saved {
+    file.save(ANY_BOOT, JSON.stringify(saved));
+    return saved;
+  }
+  if (before?.name === hostId) return before.machineId === machineId ? before : save({ ...before, machineId });
+  const isCopy = Boolean(before?.machineId && machineId && before.machineId !== machineId);
   const left = before
     ? [...before.former, { formerId: before.name, formerKey: before.key, leftMs: Math.round(clock.now()) }]
     : [{ formerId: '', formerKey: '', leftMs: Math.round(lastUsedMs) }];
   const former = left.filter(({ formerId, leftMs }) => formerId !== hostId && leftMs > 0).slice(-FORMER_MAX);
   // A new key, so that the clones of one directory cannot speak for each other.
-  const saved = { name: hostId, key: newKey(), former };
-  file.save(ANY_BOOT, JSON.stringify(saved));
-  return saved;
+  return save({ name: hostId, key: newKey(), machineId, former: isCopy ? [] : former });
 }
 
 export function keepOwnName(ports: OwnNamePorts): OwnName {

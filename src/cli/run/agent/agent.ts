@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import { announceChanges } from '../../../actors/agent/watch/changes/announce-changes.ts';
-import { hostFacts } from '../../../actors/agent/watch/host/system.ts';
+import { hostFacts, readMachineId } from '../../../actors/agent/watch/host/system.ts';
 import { type CounterFile, counterFileAt } from '../../../actors/agent/watch/host/counter-file.ts';
 import { findCadvisor } from '../../../actors/agent/watch/node-metrics/find-cadvisor.ts';
 import { createProcCollector, type ProcCollectorPorts } from '../../../actors/agent/proc-collector.ts';
@@ -86,7 +86,7 @@ async function runAgent(values: Values): Promise<number> {
   const isScraping = hasOwnPages || targets.length > 0 || watchConfig !== null || hasRecords(disk, scrapes);
   const { scraping: loaded, checks, journal, tls, counting } = await loadWanted(values, isScraping);
   const startLogs = await logsOf(values);
-  const named = { hostId, newKey: randomUUID, lastUsedMs: lastUseOf(directory) };
+  const named = { hostId, newKey: randomUUID, lastUsedMs: lastUseOf(directory), machineId: readMachineId(host.root) };
   return runReporter(`agent ${hostId}`, values, (ports) => {
     const { clock, warn } = ports;
     // With many targets, the heap is large and V8 collects it by itself. A forced collection would pause the agent for seconds.

@@ -28,6 +28,10 @@ export function readOsRelease(root: string): Map<string, string> {
   return fields;
 }
 
+/** '' if the host has none. During its first boot, the file says `uninitialized`. */
+export const readMachineId = (root = ''): string =>
+  /^[\da-f]{32}/.exec(readBelow(root, '/etc/machine-id') ?? '')?.[0] ?? '';
+
 function readSystem(root: string): HostSystem {
   if (!platform.isLinux) return { distribution: platform.name, kernel: release() };
   const fields = readOsRelease(root);
