@@ -4,12 +4,13 @@ import { hostname } from 'node:os';
 import type { HostAnswer } from '../../actors/query/queries/fetch-hosts.ts';
 import { createIsNear } from '../../actors/transports/host/near.ts';
 import { invalidArgument } from '../../core/base/errors.ts';
-import { parseHostName } from '../../core/base/ids.ts';
-import { instanceName } from '../../core/base/instances.ts';
+import { type HostId, parseHostName } from '../../core/base/ids.ts';
+import { hostIdFrom, instanceName } from '../../core/base/instances.ts';
 import { isObject } from '../../core/base/is-object.ts';
-import { isLocalName, ownNameOf } from '../../core/base/net/local-name.ts';
+import { isLocalName } from '../../core/base/net/local-name.ts';
 import { shortList } from '../../core/base/text/units.ts';
 import { prometheus } from '../../core/data/proto/proto.ts';
+import { ownIdOf } from '../../core/features/names/writers.ts';
 import { hostFinder } from '../../core/features/checks/owner.ts';
 import { createRealClock } from '../../streams/time/real-clock.ts';
 import { findBrokers } from '../common/ask-brokers.ts';
@@ -99,7 +100,7 @@ export async function withStoredNames(values: Values, from: Prometheus) {
     );
   const stored = new Map<string, string>();
   for (const name of machine === '' ? [] : instances) {
-    const own = ownNameOf(instanceName(machine), name);
+    const own = instanceName(ownIdOf({ host: machine as HostId }, hostIdFrom(name)));
     const signs = [isLocalName(name), writerOf(name) !== undefined, byName.has(own)];
     // The name of a deleted host has no writer, and that of a container is not local by its spelling.
     if (writerOf(name) !== machine && signs.filter(Boolean).length >= 2) stored.set(name, own);

@@ -2,11 +2,13 @@
 //
 //   samples for a local name ─▶ place-samples.ts ─┐
 //   an agent's new name ──────▶ rename-intake.ts ─┼─▶ control group ─▶ intakes, shards, lists of hosts, aggregates
-//   the leader's rounds ──────▶ join-twins.ts ────┘
+//   the leader's rounds ─┬────▶ join-twins.ts ────┤
+//                        └────▶ forget-names.ts ──┘
 import { describeError } from '../../../core/base/errors.ts';
 import { limits } from '../../../core/base/limits.ts';
 import { createProblemLog, LASTING_MS } from '../../../streams/problem-log.ts';
 import { poll } from '../../../streams/time/poll.ts';
+import { createNameForgetter } from './forget-names.ts';
 import { createTwinJoiner } from './join-twins.ts';
 import { createNameStore, type NamePorts } from './name-store.ts';
 import { createPlaceSamples } from './place-samples.ts';
@@ -17,10 +19,13 @@ export type Names = ReturnType<typeof startNames>;
 export function startNames(ports: NamePorts & { readonly isLeading: () => boolean }) {
   const store = createNameStore(ports);
   const joinTwins = createTwinJoiner(store);
-  const report = createProblemLog('finding the exporters beside agents', ports, LASTING_MS);
+  const forgetNames = createNameForgetter(store);
+  const report = createProblemLog('updating the names of hosts and exporters', ports, LASTING_MS);
 
   async function round(): Promise<string> {
     await undoRenames(store);
+    // This comes first, because joining fails if there is no room.
+    await forgetNames();
     await joinTwins();
     return '';
   }

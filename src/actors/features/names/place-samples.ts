@@ -7,7 +7,7 @@ import type { HostId, Millis } from '../../../core/base/ids.ts';
 import { instanceName } from '../../../core/base/instances.ts';
 import { limits } from '../../../core/base/limits.ts';
 import type { Writer } from '../../../core/features/names/host-names.ts';
-import { isKept, isWriterOf, ownIdOf, settle } from '../../../core/features/names/writers.ts';
+import { continues, isKept, isWriterOf, ownIdOf, settle } from '../../../core/features/names/writers.ts';
 import { fromTimestamp } from '../../query/queries/timestamps.ts';
 import type { PlaceSamples } from '../../storage/protocols/writers.ts';
 import type { NameStore } from './name-store.ts';
@@ -24,6 +24,20 @@ async function newestOf(store: NameStore, name: HostId): Promise<Millis> {
   return host?.state === 'removed' ? 0 : (fromTimestamp(host?.lastSeen) ?? 0);
 }
 
+/** True if the newcomer has samples under its own name. That needs only their shard, and no quorum of the control group. */
+async function hasOwn(store: NameStore, name: HostId, newcomer: Writer): Promise<boolean> {
+  const holder = store.names.of(name).writer;
+  if (holder === undefined || continues(holder, newcomer)) return false;
+  return (await store.host(ownIdOf(newcomer, name))) !== null;
+}
+
+/** The agent of a former name is back, so the other name is a clone. That one must stop writing this host's local names at once. */
+async function undoRenaming(store: NameStore, host: HostId): Promise<void> {
+  await store.write(host, { renamed: undefined }).catch((error: unknown) => {
+    throw unavailable(`the return of ${instanceName(host)} is not recorded yet: ${describeError(error)}`, RETRY_MS);
+  });
+}
+
 export function createPlaceSamples(store: NameStore): PlaceSamples {
   const { names, clock } = store;
   /** By name, version and writer. `Infinity` if the writer stays apart; otherwise the name's newest sample when it first asked. */
@@ -32,12 +46,8 @@ export function createPlaceSamples(store: NameStore): PlaceSamples {
   /** A broker that has just started may not know its formats yet. */
   let hasCaughtUp = false;
 
-  /** A host that writes is no former name, so its clone has lost what it took over. */
-  const isBack = ({ host }: Writer): boolean => host !== undefined && names.of(host).renamed !== undefined;
-
   function known(name: HostId, writer: Writer): HostId | undefined {
     if (!store.hasFormat()) return hasCaughtUp ? name : undefined;
-    if (isBack(writer)) return undefined;
     if (isWriterOf(names, name, writer)) return name;
     return isKept(names, name) || contests.use(keyOf(name, writer)) === Infinity ? ownIdOf(writer, name) : undefined;
   }
@@ -47,18 +57,24 @@ export function createPlaceSamples(store: NameStore): PlaceSamples {
     if (held.length >= localMax) return false;
     const holder = names.of(name).writer;
     if (holder === undefined) return true;
-    const hasOwn = (await store.host(ownIdOf(newcomer, name))) !== null;
+    if (await hasOwn(store, name, newcomer)) return false;
     const newestMs = await newestOf(store, name);
     const newestAtFirstMs = contests.recall(key, () => newestMs);
-    const outcome = settle({ holder, newcomer, hasOwn, newestMs, newestAtFirstMs, now: clock.now() });
+    const outcome = settle({ holder, newcomer, newestMs, newestAtFirstMs, now: clock.now() });
     if (outcome !== 'waits') return outcome === 'takes it';
-    throw unavailable('another machine has just reported it, and may or may not go on');
+    throw unavailable('another machine has reported it recently; the brokers wait to see whether that one continues');
+  }
+
+  function keptApart(name: HostId, writer: Writer, key: string): HostId {
+    contests.set(key, Infinity);
+    return ownIdOf(writer, name);
   }
 
   async function decide(name: HostId, writer: Writer): Promise<HostId> {
+    const firstKey = keyOf(name, writer);
+    if (await hasOwn(store, name, writer)) return keptApart(name, writer, firstKey);
     await store.caughtUp();
     hasCaughtUp = true;
-    if (writer.host !== undefined && isBack(writer)) await store.write(writer.host, { renamed: undefined });
     const id = known(name, writer);
     if (id !== undefined) return id;
     const version = names.versionOf(name);
@@ -69,8 +85,7 @@ export function createPlaceSamples(store: NameStore): PlaceSamples {
       // Without room for another document, the machine's own name is still right.
       if (!hasCode(error, 'RESOURCE_EXHAUSTED') || version > 0 || names.all().length < stored.max) throw error;
     }
-    contests.set(key, Infinity);
-    return ownIdOf(writer, name);
+    return keptApart(name, writer, key);
   }
 
   async function placed(name: HostId, writer: Writer, attempt = 1): Promise<HostId> {
@@ -83,7 +98,9 @@ export function createPlaceSamples(store: NameStore): PlaceSamples {
     }
   }
 
-  return async (local, writer) => {
+  return async (local, writer, isAgent) => {
+    const { host } = writer;
+    if (isAgent && host !== undefined && names.of(host).renamed !== undefined) await undoRenaming(store, host);
     const ids = new Map<HostId, HostId>();
     const failures: unknown[] = [];
     // All names begin their wait at once.

@@ -1,4 +1,4 @@
-// Takes an agent's word that its directory had another name before (core/features/names/renames.ts).
+// Records a renaming when an agent reports that its directory had another name before (core/features/names/renames.ts).
 //
 // Invariant: only the directory's key, or a token for the former name, ends the alerts of that name. So no host can silence another.
 import { unavailable } from '../../../core/base/errors.ts';

@@ -2,9 +2,8 @@
 import { invalidArgument } from '../../../core/base/errors.ts';
 import { type HostId, parseHostId } from '../../../core/base/ids.ts';
 import { hostIdFrom, instanceName } from '../../../core/base/instances.ts';
-import { isLocalName } from '../../../core/base/net/local-name.ts';
 import { type HostNames, NO_NAMES } from '../../../core/features/names/host-names.ts';
-import { ownIdOf, storedIdOf } from '../../../core/features/names/writers.ts';
+import { isLocalAllowed, storedIdOf } from '../../../core/features/names/writers.ts';
 import { vedette } from '../../../core/data/proto/proto.ts';
 import { checkGroupName } from '../../../core/host/scrape-targets/owner.ts';
 import { listTargets } from '../../../core/host/scrape-targets/target-list.ts';
@@ -61,8 +60,7 @@ export function createTargets({ isLeading, tokenHosts, names = NO_NAMES, clock }
         const isAllowed = hostAllowed(hosts);
         function mayList({ isDropped, labels }: vedette.v1.IListedTarget): boolean {
           const name = labels?.['instance'] ?? '';
-          const id = hostIdFrom(name);
-          return isDropped === true || isAllowed(id) || (isLocalName(name) && isAllowed(ownIdOf({ host }, id)));
+          return isDropped === true || isAllowed(hostIdFrom(name)) || isLocalAllowed(isAllowed, host, name);
         }
         const call = vedette.v1.SyncTargetsRequest.create(stated);
         call.added = stated.added.filter(mayList);

@@ -19,7 +19,7 @@ const MESSAGES = new Map([
 const isJson = (headers: HttpRequest['headers']): boolean =>
   /^application\/json\b/i.test(String(headers['content-type']));
 
-/** It only tells two servers apart, and gives no rights. So a proxy's word is enough. */
+/** The address only tells two servers apart, and gives no rights. So the header of any proxy is trusted. */
 const senderAddressOf = ({ headers, connection }: Omit<HttpRequest, 'params'>): string =>
   String(headers['x-forwarded-for'] ?? '')
     .split(',')[0]

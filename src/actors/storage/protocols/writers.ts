@@ -2,16 +2,24 @@
 // (core/features/names/writers.ts). Parsers and their caches know only the name that was sent.
 import type { HostId } from '../../../core/base/ids.ts';
 import { hostIdFrom, instanceName } from '../../../core/base/instances.ts';
-import { isLocalName, isOwnName } from '../../../core/base/net/local-name.ts';
+import { isLocalFor } from '../../../core/base/net/local-name.ts';
 import type { vedette } from '../../../core/data/proto/proto.ts';
 import type { Writer } from '../../../core/features/names/host-names.ts';
-import { ownIdOf } from '../../../core/features/names/writers.ts';
+import { isLocalAllowed } from '../../../core/features/names/writers.ts';
 import { hostOfToken } from '../../../core/features/sign-on/host-token.ts';
 import type { CallContext } from '../../base/api/monitor-service.ts';
 import { hostAllowed, hostCheck } from '../../cluster/access/tokens.ts';
 
-/** Returns the name under which the writer's samples for each local name are stored. @throws VedetteError UNAVAILABLE */
-export type PlaceSamples = (local: readonly HostId[], writer: Writer) => Promise<ReadonlyMap<HostId, HostId>>;
+/**
+ * Returns the name under which the writer's samples for each local name are stored.
+ * @param isAgent false for another program, even if it has the token of a host.
+ * @throws VedetteError UNAVAILABLE
+ */
+export type PlaceSamples = (
+  local: readonly HostId[],
+  writer: Writer,
+  isAgent: boolean,
+) => Promise<ReadonlyMap<HostId, HostId>>;
 
 export interface WriterPorts {
   /** Without it, all names stay as they were sent. */
@@ -42,16 +50,16 @@ export function originOf(
   const allowed = tokens.map(hostAllowed);
   const isAllowed = (name: string) => allowed.every((allows) => allows(name));
   const stated = hostId && isAllowed(hostId) ? hostIdFrom(instanceName(hostId)) : undefined;
-  const host = tokens.map(hostOfToken).findLast(Boolean) ?? stated ?? hostAt?.(connection);
+  const agent = stated ?? hostAt?.(connection);
+  const host = tokens.map(hostOfToken).findLast(Boolean) ?? agent;
   const from = senderAddress || (host === undefined ? '' : addressIn(connection));
   const writer = { host, address: ADDRESS.test(from) ? from : undefined };
   const declared = new Set(localNames);
-  const isLocal = (name: string): boolean =>
-    (isLocalName(name) || declared.has(name)) && (host === undefined || !isOwnName(instanceName(host), name));
+  const machine = host === undefined ? '' : instanceName(host);
+  const isLocal = (name: string): boolean => isLocalFor(machine, name, declared.has(name));
   return {
     checkHost(name) {
-      // A token for a host's own targets also serves its local names, which cannot be another machine's.
-      if (isAllowed(name) || (host && isLocalName(instanceName(name)) && isAllowed(ownIdOf(writer, name)))) return;
+      if (isAllowed(name) || (host && isLocalAllowed(isAllowed, host, instanceName(name)))) return;
       for (const hosts of tokens) hostCheck(hosts)(name);
     },
     place(...lists) {
@@ -59,7 +67,7 @@ export function originOf(
       const names = new Set<HostId>();
       for (const list of lists) for (const item of list) names.add(item.host);
       const local = [...names].filter((name) => isLocal(instanceName(name)));
-      return local.length === 0 ? null : place(local, writer);
+      return local.length === 0 ? null : place(local, writer, agent !== undefined);
     },
   };
 }

@@ -49,6 +49,9 @@ export const names = {
   /** How often the leader looks for exporters beside agents, and how many it joins at a time. */
   everyMs: 10_000,
   joinsAtOnce: 200,
+  /** How often it looks for local names that are no longer used, and how many it forgets at a time. */
+  forgetEveryMs: 5 * 60_000,
+  forgetsAtOnce: 2_000,
   /** An exporter is parted from its agent when their times of boot have differed for this long. PromQL looks back five minutes. */
   apartMs: 6 * 60_000,
   /** Figures may be derived from an exporter for this long after it was joined. */

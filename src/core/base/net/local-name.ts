@@ -21,3 +21,7 @@ export function ownNameOf(machine: string, localName: string): string {
 }
 
 export const isOwnName = (machine: string, name: string): boolean => name === machine || name.startsWith(`${machine}:`);
+
+/** True if the name, as this machine sends it, may be another machine's, too. @param isDeclared true if its agent says so. */
+export const isLocalFor = (machine: string, name: string, isDeclared: boolean): boolean =>
+  name !== machine && (isLocalName(name) || (isDeclared && !isOwnName(machine, name)));

@@ -19,7 +19,7 @@ export interface CountedOnce {
   join(partials: readonly PartialResult[]): Work<readonly PartialResult[]>;
 }
 
-/** The exporter's own series, such as `node_load1`, have no double. */
+/** Only the agent's metrics can be counted twice. The exporter's own, such as `node_load1`, are stored once. */
 const isAboutFigures = ({ metrics, onlyNames }: ReduceRequest): boolean =>
   onlyNames !== true && metrics.length > 0 && metrics.every((selector) => /^system[._]/.test(selector));
 

@@ -11,15 +11,19 @@ import { limits } from '../../base/limits.ts';
 import { isLocalName, ownNameOf } from '../../base/net/local-name.ts';
 import type { HostNames, Writer } from './host-names.ts';
 
-/** The name of the machine in its own names. An address on loopback would make another local name. */
+/** The name of the machine in its own names. A host called `localhost`, or an address on loopback, would make another local name. */
 function machineName({ host, address = '' }: Writer): string {
-  if (host !== undefined) return instanceName(host);
-  const name = address.includes(':') ? `[${address}]` : address;
+  const ip = address.includes(':') ? `[${address}]` : address;
+  const name = host === undefined ? ip : instanceName(host);
   return isLocalName(name) ? `from-${name}` : name;
 }
 
 export const ownIdOf = (writer: Writer, name: HostId): HostId =>
   hostIdFrom(ownNameOf(machineName(writer), instanceName(name)));
+
+/** A token for a host's own targets, `web-1:*`, also serves that host's local names. */
+export const isLocalAllowed = (isAllowed: (id: string) => boolean, host: HostId, name: string): boolean =>
+  isLocalName(name) && isAllowed(hostIdFrom(ownNameOf(instanceName(host), name)));
 
 /** A sender without a host is taken for the machine at its address. */
 export function isWriterOf(names: HostNames, name: HostId, { host, address }: Writer): boolean {
@@ -33,26 +37,38 @@ export function isWriterOf(names: HostNames, name: HostId, { host, address }: Wr
 export const isKept = (names: HostNames, name: HostId): boolean =>
   names.of(name).writer?.host !== undefined && isLocalName(instanceName(name));
 
+/** An agent goes on with the series of the Prometheus on its machine. */
+export const continues = (holder: Writer, newcomer: Writer): boolean =>
+  holder.host === undefined && holder.address !== undefined && holder.address === newcomer.address;
+
+/** The names that pass on (invariant 3), and that no listed host or target uses: neither as they are, nor in an own name (invariant 4). */
+export function unusedNames(names: HostNames, listed: readonly string[]): HostId[] {
+  // The own name for `localhost` is that of a host.
+  const used = new Set(['']);
+  for (const name of listed.map(instanceName)) {
+    used.add(name);
+    for (const { index } of name.matchAll(/:/g)) used.add(name.slice(index));
+  }
+  const isUsed = (name: string) => used.has(name) || used.has(ownNameOf('', name));
+  return names
+    .all()
+    .flatMap(([id, { writer }]) => (writer === undefined || isKept(names, id) || isUsed(instanceName(id)) ? [] : id));
+}
+
 export interface Contest {
   readonly holder: Writer;
   readonly newcomer: Writer;
-  /** True if the newcomer has samples under its own name. */
-  readonly hasOwn: boolean;
   /** The time of the newest sample under the name: now, and when the newcomer first asked. */
   readonly newestMs: Millis;
   readonly newestAtFirstMs: Millis;
   readonly now: Millis;
 }
 
-/** Decides about a name that had another writer, and is not kept. At first, a second machine looks like one that replaces the holder. */
+/** Decides about a name that is not kept, for a newcomer without samples under its own name. At first, a second machine looks like one that replaces the holder. */
 export function settle(contest: Contest): 'takes it' | 'stays apart' | 'waits' {
-  const { holder, newcomer, hasOwn, newestMs, newestAtFirstMs, now } = contest;
-  // An agent goes on with the series of the Prometheus on its machine.
-  if (holder.host === undefined && holder.address !== undefined && holder.address === newcomer.address)
-    return 'takes it';
-  if (hasOwn) return 'stays apart';
+  const { holder, newcomer, newestMs, newestAtFirstMs, now } = contest;
   const isFree = holder.host === undefined && holder.address === undefined;
-  if (isFree || now - newestMs >= limits.names.silentMs) return 'takes it';
+  if (isFree || continues(holder, newcomer) || now - newestMs >= limits.names.silentMs) return 'takes it';
   return newestMs > newestAtFirstMs ? 'stays apart' : 'waits';
 }
 

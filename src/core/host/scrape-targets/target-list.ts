@@ -1,7 +1,7 @@
 // The answer of /prometheus/api/v1/targets. A target that the agents of a group share is listed once, with the state that its owner reports.
 import type { Millis } from '../../base/ids.ts';
 import { instanceName } from '../../base/instances.ts';
-import { isLocalName, isOwnName } from '../../base/net/local-name.ts';
+import { isLocalFor } from '../../base/net/local-name.ts';
 import { limits } from '../../base/limits.ts';
 import { sortedLabels } from '../../data/model/names.ts';
 import { ageText } from '../../base/text/units.ts';
@@ -21,7 +21,7 @@ export type StoredName = (localName: string, agent: string) => string;
 
 function activeTarget([{ target, health }, scraper]: Held, at: Millis, storedName: StoredName) {
   const { instance = '' } = target.labels;
-  const isLocal = (target.isLocal || isLocalName(instance)) && !isOwnName(instanceName(scraper.hostId), instance);
+  const isLocal = isLocalFor(instanceName(scraper.hostId), instance, target.isLocal);
   const isKnown = isAlive(scraper, at);
   const scrapedAt = new Date(health?.atMs || Number.NaN);
   const hasScraped = health !== null && !Number.isNaN(scrapedAt.getTime());

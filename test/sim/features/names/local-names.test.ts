@@ -6,6 +6,7 @@ import { suite } from 'uvu';
 import type { Json } from '../../../../src/actors/base/api/table/json.ts';
 import { hostAllowed, hostsOf } from '../../../../src/actors/cluster/access/tokens.ts';
 import type { BrokerId } from '../../../../src/core/base/ids.ts';
+import { CALL } from '../../../support/calls.ts';
 import { allReady } from '../../../support/scenes.ts';
 import { job, MINUTE, watchedWorld, writeOf } from '../../../support/machines.ts';
 
@@ -98,6 +99,68 @@ test('a dead machine is told once, and its deletion frees its name for a new mac
   machine('web-3', { jobs: shop, rate: 3 }).start();
   await advance(30_000);
   assert.deepEqual(await values(RATES), { 'localhost:8080': 3, 'web-2:8080': 2 });
+  assert.match(news().join('|'), /^over: web-1[^|]*$/, 'the job mail has ended with its machine');
+});
+
+test('a job that outlives the deleted agent of its machine is still watched', async () => {
+  const { cluster, machine, advance, news, ask, broker, write } = await watchedWorld();
+  const web = machine('web-1');
+  web.start();
+  for (let round = 0; round < 6; round++) {
+    await write(writeOf({ instance: 'web-1:25', job: 'mail' }, { up: 1 }, [cluster.clock.now()]));
+    await advance(30_000);
+    if (round === 0) web.stop();
+    if (round === 2) await ask(broker().admin.forgetHost('web-1'));
+  }
+  news();
+  await advance(6 * MINUTE);
+  assert.deepEqual(news(), ['No samples arrive from the scrape job mail']);
+});
+
+test('a host that is called localhost does not write the series of another', async () => {
+  const { machine, advance, values } = await watchedWorld();
+  machine('web-1', { jobs: shop }).start();
+  await advance(10_000);
+  machine('localhost', { jobs: shop, rate: 3 }).start();
+  await advance(30_000);
+  assert.deepEqual(await values(RATES), { 'localhost:8080': 1, 'from-localhost:8080': 3 });
+});
+
+/** What an agent sends for a target on loopback with an instance of its own. */
+const scrapeOf = (hostId: string, instance: string, atMs: number) => ({
+  ...writeOf({ instance, job: 'shop' }, { up: 1 }, [atMs]),
+  hostId,
+  localNames: [instance],
+});
+
+test('both machines go on at another broker while the control group has no quorum', async () => {
+  const { cluster, advance, ask, host } = await watchedWorld({ brokers: 3, shards: 1 });
+  const send = (to: string, hostId: string) =>
+    ask(cluster.broker(to as BrokerId).service.write(scrapeOf(hostId, 'shop', cluster.clock.now()), CALL));
+  await send('broker-1', 'web-1');
+  const { owner } = await host('shop');
+  const [first = '', second = ''] = cluster.ids.filter((id) => id !== owner);
+  await assert.rejects(send(first, 'web-2'), /not decided yet/);
+  await advance(5_000);
+  for (const hostId of ['web-1', 'web-2']) await send(first, hostId);
+  for (const id of [first, second]) cluster.crash(id as BrokerId);
+  await advance(10_000);
+  for (const hostId of ['web-1', 'web-2']) assert.equal((await send(owner, hostId)).stored, 1);
+});
+
+test('a name is forgotten when no machine has samples for it, unless it is on loopback', async () => {
+  const { cluster, advance, ask, broker, write } = await watchedWorld();
+  const send = (hostId: string, instance: string) =>
+    write({ ...scrapeOf(hostId, instance, cluster.clock.now()), noHeartbeats: true });
+  for (const name of ['build-7', 'shop', 'localhost:25', 'localhost:80']) await send('web-1', name);
+  await send('web-2', 'localhost:80');
+  for (const name of ['build-7', 'localhost:80']) await ask(broker().admin.forgetHost(name));
+  await advance(11 * MINUTE);
+  const stored = broker().documents.state.documents.all('name');
+  assert.deepEqual(
+    stored.map(({ name }) => name),
+    ['localhost:25', 'localhost:80', 'shop'],
+  );
 });
 
 test('a job with an instance of its own moves to another machine with its series', async () => {

@@ -3,7 +3,7 @@
 // Agents that return under another name, and their clones: whole brokers and agents on virtual time.
 import { strict as assert } from 'node:assert';
 import { suite } from 'uvu';
-import { job, MINUTE, watchedWorld } from '../../../support/machines.ts';
+import { job, MINUTE, watchedWorld, writeOf } from '../../../support/machines.ts';
 import { startAgent } from '../../../support/scenes.ts';
 
 const test = suite('renamed hosts');
@@ -96,6 +96,35 @@ for (const original of ['lives', 'is briefly off'])
     assert.deepEqual(await hosts(), ['web-1 offline', 'web-3 online']);
     assert.deepEqual(news(), []);
   });
+
+test('a clone with a machine id of its own never takes the place of an original that is off', async () => {
+  const { machine, advance, hosts, values } = await watchedWorld();
+  const web = machine('web-1', { jobs, machineId: 'a' });
+  const clone = machine('web-2', { jobs, machineId: 'b', rate: 3 });
+  web.start();
+  await advance(20_000);
+  web.stop();
+  clone.state.saved = web.state.saved;
+  clone.start();
+  await advance(MINUTE);
+  assert.deepEqual(await hosts(), ['web-1 offline', 'web-2 online']);
+  assert.deepEqual(await values(RATES), { 'web-2:8080': 3 });
+});
+
+test('a Prometheus that still has the token of the former name does not undo the renaming', async () => {
+  const { cluster, machine, advance, news, values, write } = await watchedWorld();
+  const web = machine('web-1', { jobs, machineId: 'a' });
+  web.start();
+  await advance(20_000);
+  web.stop();
+  web.start('shop-1');
+  await advance(30_000);
+  const request = writeOf({ instance: 'localhost:9090', job: 'prometheus' }, { up: 1 }, [cluster.clock.now()]);
+  await write(request, { hosts: ['web-1', 'web-1:*'] });
+  await advance(MINUTE);
+  assert.deepEqual(news(), []);
+  assert.deepEqual(await values(RATES), { 'localhost:8080': 1 });
+});
 
 test('a directory proves its former name with a token for the new one, and no other host can', async () => {
   const { cluster, machine, advance, hosts } = await watchedWorld();

@@ -1,0 +1,28 @@
+// Runs on the leader of the control group: forgets the writers of local names that are no longer used, such as those of ended containers.
+// Otherwise they would fill the room for names.
+//
+// A name gets its writer before its samples are stored, so it must be unused in two rounds in a row.
+import type { HostId } from '../../../core/base/ids.ts';
+import { limits } from '../../../core/base/limits.ts';
+import { unusedNames } from '../../../core/features/names/writers.ts';
+import type { NameStore } from './name-store.ts';
+
+const { forgetEveryMs, forgetsAtOnce } = limits.names;
+
+export function createNameForgetter(store: NameStore): () => Promise<void> {
+  const { names, clock } = store;
+  /** The versions of the names that the last round found unused. */
+  let unused = new Map<HostId, number>();
+  let dueAt = 0;
+
+  return async function forgetNames(): Promise<void> {
+    if (clock.monotonic() < dueAt || names.all().length === 0) return;
+    dueAt = clock.monotonic() + forgetEveryMs;
+    const listed = (await store.allHosts()).map(({ hostId }) => hostId);
+    const before = unused;
+    unused = new Map(unusedNames(names, listed).map((name) => [name, names.versionOf(name)]));
+    const twice = [...unused].filter(([name, version]) => before.get(name) === version);
+    for (const [name, version] of twice.slice(0, forgetsAtOnce))
+      await store.write(name, { writer: undefined }, version);
+  };
+}
