@@ -470,6 +470,8 @@ export interface Scenario {
       | 'corrections'
       | 'shared-host'
       | 'targets'
+      | 'deletions'
+      | 'senders'
     )[];
   };
   /** Files and folders as for vedette alerts apply */
