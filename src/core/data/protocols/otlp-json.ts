@@ -114,7 +114,7 @@ const TYPES = {
 const METRIC = message([Object.keys(TYPES)], { name: TEXT, unit: TEXT, description: null, metadata: null, ...TYPES });
 const SCOPE = message([], { name: TEXT, version: TEXT, attributes: null, droppedAttributesCount: null });
 const SCOPE_METRICS = message([['metrics']], { scope: SCOPE, metrics: METRIC, schemaUrl: null });
-const RESOURCE = message([], { attributes: ATTRIBUTE, droppedAttributesCount: null, entityRefs: null });
+const RESOURCE = message([['attributes']], { attributes: ATTRIBUTE, droppedAttributesCount: null, entityRefs: null });
 const RESOURCE_METRICS = message([['scopeMetrics']], {
   resource: RESOURCE,
   scopeMetrics: SCOPE_METRICS,
@@ -125,6 +125,15 @@ const REQUEST = message([['resourceMetrics']], { resourceMetrics: RESOURCE_METRI
 RESOURCE_METRICS.names.set('instrumentationlibrarymetrics', 'scopeMetrics');
 SCOPE_METRICS.names.set('instrumentationlibrary', 'scope');
 
+const LISTS = new Set([
+  'resourceMetrics',
+  'scopeMetrics',
+  'metrics',
+  'dataPoints',
+  'quantileValues',
+  'attributes',
+  'values',
+]);
 const ABOUT_LABELS = /(?:attributes?|attrs|labels?|tags|dimensions)$/;
 const FIELD_UNITS = 20;
 const NEAREST_UNITS = 2_000;
@@ -151,9 +160,12 @@ class JsonReader {
   reason = '';
   readonly #path: string[] = [];
 
-  /** Changes the value in place. The generated code refuses one that is no object. @returns false if it must be left out. */
+  /** Changes the value in place. @returns false if it must be left out. */
   *read(json: unknown, type: Message): Work<boolean> {
-    if (!isObject(json)) return true;
+    if (!isObject(json)) {
+      this.#noteNoObject(json);
+      return true;
+    }
     const object: Record<string, unknown> = json;
     const unknown: string[] = [];
     const keys = Object.keys(object);
@@ -180,12 +192,19 @@ class JsonReader {
 
   /** A wrong value costs the item of the nearest list, such as its data point. */
   *#messages(name: string, value: unknown, type: Message): Work<unknown> {
-    if (!Array.isArray(value)) return (yield* this.read(value, type)) ? value : undefined;
+    if (!Array.isArray(value) || !LISTS.has(name)) return (yield* this.read(value, type)) ? value : undefined;
     const kept: unknown[] = [];
     for (const item of value)
       if (yield* this.read(item, type)) kept.push(item);
       else this.points += contentsOf(name, [item]).points;
     return kept;
+  }
+
+  /** The generated code takes a list for an empty object. PHP writes an empty object as an empty list, which is no loss. */
+  #noteNoObject(json: unknown): void {
+    if (isEmpty(json)) return;
+    this.points += contentsOf('', json).points;
+    this.reason ||= `${this.#path.join('.') || 'the body'} is ${shown(json)}, so its data is not stored; it must be an object`;
   }
 
   #scalar(value: unknown, { read, expected }: Scalar): unknown {
@@ -202,7 +221,9 @@ class JsonReader {
     if (this.reason !== '') return FIELD_UNITS;
     const missing = [...fields.keys()].filter((name) => fields.get(name) !== null && isEmpty(object[name]));
     const meant = nearest(key, missing);
-    const hasLabels = attributes > 0 || (typeof object[key] === 'object' && ABOUT_LABELS.test(plain(key)));
+    // The names of attributes have dots, and those of fields have none.
+    const hasLabels =
+      attributes > 0 || key.includes('.') || (typeof object[key] === 'object' && ABOUT_LABELS.test(plain(key)));
     const needed = needs.find((names) => names.every((name) => missing.includes(name)))?.join(' or ');
     if (points > 0 || hasLabels || (meant ?? needed) !== undefined) {
       const instead = needed ?? (hasLabels && fields.has('attributes') ? 'attributes' : meant);
