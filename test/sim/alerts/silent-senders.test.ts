@@ -89,6 +89,22 @@ test('a rule on a rare delta neither fires for its idle time, nor goes blind, an
   assert.equal(await news(7 * MINUTE), ['none shop firing']);
 });
 
+test('an alert about a short run or an idle sender of deltas ends, but one about a lost service waits', async () => {
+  const { run, put, news } = await scene();
+  await put('work', { metric: 'work.done', fn: 'increase', window: '2m', threshold: 1 });
+  await put('orders', { promql: 'increase(orders_total[2m]) > 0' });
+  run({ 'service.name': 'import' }).shutDownAfter(70_000);
+  const quiet = run({ 'service.name': 'quiet' }, (_, timeMs) => [orders(timeMs - 30_000, timeMs, 1)]);
+  const service = run({ 'service.name': 'shop' }, counted, { sinceMs: 90 * MINUTE });
+  assert.equal((await news(2 * MINUTE)).sort(), ['orders quiet firing', 'work import firing', 'work shop firing']);
+  for (const process of [quiet, service]) process.kill();
+  assert.equal((await news(12 * MINUTE)).sort(), [
+    'job-silent job=shop firing',
+    'orders quiet ended',
+    'work import ended',
+  ]);
+});
+
 test('the loss of a machine, of a Prometheus and of a service is told, also after a restart', async () => {
   const { cluster, alerts, run, add, news, crash, start } = await scene();
   const machine = run({ 'host.name': 'db-1' }, cpu, { sinceMs: 90 * MINUTE });

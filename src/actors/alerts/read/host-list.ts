@@ -49,6 +49,10 @@ function withLeavingNodes(hosts: readonly HostAnswer[]): readonly HostAnswer[] {
   }));
 }
 
+/** True for a target of OTLP whose silence is no outage. */
+export const mayBeSilent = ({ kind, jobs }: HostAnswer): boolean =>
+  kind === 'target' && jobs.length > 0 && jobs.every(({ mayEnd }) => mayEnd === true);
+
 export function createHostList(ports: ListPorts): HostList {
   const fetchHosts = createFetchHosts(ports.pool);
   const report = createProblemLog('listing the hosts for alerts', ports, LASTING_MS);

@@ -15,7 +15,7 @@ import { runWork } from '../../../streams/run-work.ts';
 import { type BuiltInPorts, createBuiltInReading } from './built-in-reading.ts';
 import type { AlertContext } from '../context.ts';
 import { type EarlierPorts, holdEarlierTroubles } from './earlier-troubles.ts';
-import { createHostList, type HostList } from './host-list.ts';
+import { createHostList, type HostList, mayBeSilent } from './host-list.ts';
 import { type PartsPorts, withoutAccepted } from './parts.ts';
 import { createPrometheusReading } from './prometheus-reading.ts';
 import { promqlValues } from './promql-values.ts';
@@ -53,6 +53,8 @@ function arrivalsBy(list: HostList, { clock, state }: BuiltInPorts) {
     const host = hosts.get(subject);
     if (host === undefined) return isComplete ? surelyArrived : SHARD_MISSING;
     if (!host.current) return SHARD_MISSING;
+    // It may have ended or be idle, so no later sample need come.
+    if (mayBeSilent(host)) return surelyArrived;
     if (host.state === 'offline') return `${subject} is offline`;
     // A host that has never sent a heartbeat is `unseen` even while it sends rows.
     if (!['online', 'unseen'].includes(host.state) || host.lastSeen === null) return `${subject} does not report`;

@@ -16,7 +16,7 @@ import { matchHosts } from '../../../core/data/model/own-hosts.ts';
 import { serviceNamed, SERVICES } from '../../../core/host/services/catalog.ts';
 import type { HostAnswer } from '../../query/queries/fetch-hosts.ts';
 import type { AlertContext } from '../context.ts';
-import type { HostList } from './host-list.ts';
+import { type HostList, mayBeSilent } from './host-list.ts';
 import {
   goingOn,
   hasAgent,
@@ -56,9 +56,6 @@ const isJustBack = ({ stateSince, firstSeen, jobs }: HostAnswer, now: Millis): b
   stateSince > firstSeen + JOBS_LATE_MS &&
   Math.abs(now - stateSince) < JOBS_LATE_MS &&
   jobs.some(({ isDown }) => isDown);
-
-const mayBeSilent = ({ kind, jobs }: HostAnswer): boolean =>
-  kind === 'target' && jobs.length > 0 && jobs.every(({ mayEnd }) => mayEnd === true);
 
 /** True if a host without an agent has reported only once. Its interval is not known, so it may report again. */
 const awaitsSecondReport = (host: HostAnswer, now: Millis): boolean =>
