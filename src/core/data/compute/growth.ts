@@ -153,9 +153,13 @@ export class Growth {
     return this.#idleSamples;
   }
 
+  /** Deltas and short runs of OTLP tell all their growth, so their silence is neither a pause nor an end. */
+  #tellsAll(atMs: Millis): boolean {
+    return this.#isOfDeltas || atMs - this.#countStartMs <= BRIDGED_MAX_MS;
+  }
+
   #endsIdle(): boolean {
-    const isShortRun = this.#lastMs - this.#countStartMs <= BRIDGED_MAX_MS;
-    return (this.#isOfDeltas || isShortRun) && hasFallenIdle(this.#request.endMs - this.#lastMs, this.#lastIntervalMs);
+    return this.#tellsAll(this.#lastMs) && hasFallenIdle(this.#request.endMs - this.#lastMs, this.#lastIntervalMs);
   }
 
   /** Tells whether the counter was idle up to this stretch. Before the first stretch of memory, only the files know that. */
@@ -213,7 +217,7 @@ export class Growth {
     const { count, firstMs, first, lastMs } = stretch;
     const gapMs = firstMs - this.#lastMs;
     const isIdle = this.#followsIdle(stretch, intervalMs);
-    const mayPause = this.#step >= 0 && this.#request.fn.kind === 'rate' && !isIdle && !this.#isOfDeltas;
+    const mayPause = this.#step >= 0 && this.#request.fn.kind === 'rate' && !isIdle && !this.#tellsAll(firstMs);
     if (isIdle) this.#idleUntil(firstMs, first);
     if (this.#hasStarts && isCountStart(first)) this.#countStartMs = firstMs;
     this.#lastIntervalMs = count > 1 ? (lastMs - firstMs) / (count - 1) : gapMs;
