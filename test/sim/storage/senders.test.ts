@@ -136,6 +136,17 @@ test('a script counts also when it begins and ends in one millisecond, but a sen
   assert.equal(await valuesOf(cluster, 'increase(read_total[5m])'), [0]);
 });
 
+test('a run without a length counts after a longer one, and under a new leader', async () => {
+  const cluster = await started(1, 3, 1);
+  const at = cluster.clock.now() - 60_000;
+  for (const [run, length] of [400, 0, 0].entries()) {
+    const time = at + run * 5_000;
+    await send(cluster, resource(SHOP, counts(span(time - length, time), 25)));
+    if (run === 1) await killLeader(cluster);
+  }
+  assert.equal(await increases(cluster), [75, 75, 75, 75]);
+});
+
 test('a new series of a running service counts from zero, whether its start is its own or that of its process', async () => {
   const cluster = await started(1, 1, 1);
   const at = cluster.clock.now() - 120_000;

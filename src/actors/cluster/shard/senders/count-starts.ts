@@ -69,9 +69,12 @@ export class CountStarts {
     return zeroMs ?? ifReported(ofMetric(host, point, definition), timeMs - 1);
   }
 
-  /** For a run that has begun at or after the newest sample of its series. A start at that very sample continues the count. */
-  after(newestMs: Millis, point: DataPoint): Millis | undefined {
-    const zeroMs = hasStart(point) ? this.#atStart(point) : undefined;
+  /**
+   * For a run that has begun at or after the newest sample of its series. A start at that very sample continues the count.
+   * @param followsScript tells whether the run before it has had a zero and only one sample.
+   */
+  after(newestMs: Millis, point: DataPoint, followsScript: () => boolean): Millis | undefined {
+    const zeroMs = hasStart(point) ? this.#atStart(point, followsScript) : undefined;
     return zeroMs !== undefined && zeroMs > newestMs ? zeroMs : undefined;
   }
 
@@ -79,11 +82,12 @@ export class CountStarts {
    * In OTLP, a point whose start is its own time has counted since an unknown time. But the SDK for Node.js knows only whole milliseconds.
    * So a script sometimes sends such a point, and a sender that reads the clock twice sometimes does not. The metric's other points decide.
    */
-  #atStart({ definition, start, timeMs }: DataPoint): Millis | undefined {
+  #atStart({ definition, start, timeMs }: DataPoint, followsScript?: () => boolean): Millis | undefined {
     const startMs = Math.round(start);
     if (timeMs - startMs > briefMs) return startMs;
     const key = `${definition.labels['job']} ${definition.metric}`;
-    const balance = (this.#balances.get(key) ?? 0) + (startMs < timeMs ? BRIEF_WEIGHT : -1);
+    const before = this.#balances.get(key) ?? (followsScript?.() === true ? BRIEF_WEIGHT : 0);
+    const balance = before + (startMs < timeMs ? BRIEF_WEIGHT : -1);
     this.#balances.set(key, Math.max(-10 * BRIEF_WEIGHT, Math.min(balance, 10 * BRIEF_WEIGHT)));
     return balance > 0 ? Math.min(startMs, timeMs - 1) : undefined;
   }

@@ -167,7 +167,8 @@ export class Senders {
     const startMs = Math.round(point.start);
     const newestMs = home === undefined ? null : this.#newestOf(home);
     if (home === undefined || newestMs === null) return { labels, zeroMs: this.#starts.ofNewSeries(host, point) };
-    if (startMs >= newestMs) return { labels, zeroMs: this.#starts.after(newestMs, point) };
+    const followsScript = () => isCountStart(this.#ports.historyOf(home).values.at(-2));
+    if (startMs >= newestMs) return { labels, zeroMs: this.#starts.after(newestMs, point, followsScript) };
     const moved = this.#moved(home, point, labels, ofOwn);
     if (moved !== null) return holder === undefined && moved.from?.lastMs === newestMs ? { labels } : moved;
     if (holder !== undefined && continuesCount(holder, point)) return { labels };
