@@ -13,7 +13,7 @@ import { learnHosts, matchHosts } from '../../../core/data/model/own-hosts.ts';
 import type { vedette } from '../../../core/data/proto/proto.ts';
 import { shortList } from '../../../core/base/text/units.ts';
 import { type HostNames, NO_NAMES } from '../../../core/features/names/host-names.ts';
-import { renamingOf } from '../../../core/features/names/renames.ts';
+import { endByRenaming, renamingOf } from '../../../core/features/names/renames.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
 import { runWork } from '../../../streams/run-work.ts';
 import { withTimeout } from '../../../streams/time/with-timeout.ts';
@@ -92,7 +92,9 @@ function shouldList(record: HostRecord, { patterns, names }: Listing, now: Milli
   // A node that has left must excuse the jobs of its pods for as long as `job-silent` could begin for them.
   const listedMs = isLeaving(record) ? limits.jobs.beginsWithinMs : removedListedMs;
   const isGone = state === 'retired' || (state === 'removed' && now - stateSinceMs >= listedMs);
-  return (!isGone && renamingOf(names, record) === undefined) || patterns.includes(host);
+  return (
+    (!isGone && (renamingOf(names, record) ?? endByRenaming(names, record)) === undefined) || patterns.includes(host)
+  );
 }
 
 const listedIn = ({ hosts }: Shard, listing: Listing, now: Millis): HostRecord[] =>

@@ -4,7 +4,7 @@ import { limits } from '../../../core/base/limits.ts';
 import type { HostRecord } from '../../../core/data/model/frame.ts';
 import type { vedette } from '../../../core/data/proto/proto.ts';
 import type { HostNames } from '../../../core/features/names/host-names.ts';
-import { renamingOf } from '../../../core/features/names/renames.ts';
+import { endByRenaming, renamingOf } from '../../../core/features/names/renames.ts';
 import { markOfHost } from './host-digests.ts';
 import { toTimestamp } from './timestamps.ts';
 
@@ -14,13 +14,15 @@ const { listedMax } = limits.names;
 export function otherNamesOf(names: HostNames, record: HostRecord): vedette.v1.IHost | null {
   const { writer, machine } = names.of(record.host);
   const renaming = renamingOf(names, record);
+  const endMs = renaming?.atMs ?? endByRenaming(names, record);
   const others = names.othersOf(record.host);
-  if ((writer ?? machine ?? renaming ?? others) === undefined) return null;
+  if ((writer ?? machine ?? endMs ?? others) === undefined) return null;
   return {
     ...(writer?.host && { writer: names.current(writer.host) }),
     // The record follows with the exporter's next samples.
     ...(machine && { kind: 'target', sameAs: names.current(machine.host) }),
-    ...(renaming && { state: 'removed', stateSince: toTimestamp(renaming.atMs), sameAs: renaming.to }),
+    ...(renaming && { sameAs: renaming.to }),
+    ...(endMs !== undefined && record.state !== 'retired' && { state: 'removed', stateSince: toTimestamp(endMs) }),
     ...(others && {
       formerNames: others.formerNames.slice(0, listedMax),
       exporters: others.exporters.slice(0, listedMax),

@@ -28,3 +28,18 @@ export function renamingOf(
   if (renamed === undefined || record.state === 'retired' || isBeating(record)) return undefined;
   return hasOutlived(record, renamed.atMs) ? undefined : { to: names.current(record.host), atMs: renamed.atMs };
 }
+
+/**
+ * A renamed host's local targets get new names, too: `web-2:9100` becomes `shop-2:9100`. Returns the time at which the former name of such a
+ * target ended. A target that has had samples since then is scraped by another machine, so its silence still counts.
+ */
+export function endByRenaming(
+  names: HostNames,
+  { host, jobs = [], agentVersion }: Pick<HostRecord, 'host' | 'jobs' | 'agentVersion'>,
+): Millis | undefined {
+  const colon = host.indexOf(':');
+  if (colon < 0 || agentVersion || jobs.length === 0 || jobs.some(({ state }) => state === 'reporting'))
+    return undefined;
+  const atMs = names.of(host.slice(0, colon)).renamed?.atMs;
+  return atMs === undefined || jobs.some(({ sinceMs }) => sinceMs > atMs + limits.names.slackMs) ? undefined : atMs;
+}
