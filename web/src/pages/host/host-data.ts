@@ -50,9 +50,10 @@ export interface HostSource {
 async function askLastRows(hostId: string, metrics: string): Promise<Json<'HostMetrics'> | null> {
   // A request without a range returns the newest row.
   const newest = await askColumns(hostId, { metrics }).catch(unlessGone);
-  const end = newest?.timestamps.at(-1);
-  if (end === undefined) return newest ?? null;
-  return askColumns(hostId, { metrics, start: `${end - LIVE_SECONDS * 1000}`, end: `${end}` });
+  const last = newest?.timestamps.at(-1);
+  if (last === undefined) return newest ?? null;
+  // The range goes on after that row, so that the answer says if later ones were lost, as after a restore.
+  return askColumns(hostId, { metrics, start: `${last - LIVE_SECONDS * 1000}`, end: `${last + LIVE_SECONDS * 1000}` });
 }
 
 /**

@@ -53,7 +53,7 @@ export function Presence(props: { host: Host; onChoose: (range: Range) => void }
     <Show
       when={shown()}
       fallback={
-        <Show when={noteOf(uptime(), 'the uptime')}>
+        <Show when={!minutes()?.length && noteOf(uptime(), 'the uptime')}>
           {(note) => (
             <span class="muted small" title={note()}>
               gaps unknown
