@@ -1,7 +1,7 @@
 import type { HostsAnswer } from '../../actors/query/queries/fetch-hosts.ts';
 import { adminDefinition } from '../../actors/transports/grpc/grpc-definitions.ts';
 import { didYouMean } from '../../core/base/text/did-you-mean.ts';
-import { invalidArgument } from '../../core/base/errors.ts';
+import { hasCode, invalidArgument } from '../../core/base/errors.ts';
 import { parseHostName } from '../../core/base/ids.ts';
 import { instanceName } from '../../core/base/instances.ts';
 import type { HostService } from '../../core/data/model/host-service.ts';
@@ -41,11 +41,25 @@ async function runHosts(values: Values): Promise<number> {
   return deleteHost(values, parseHostName(id, 'words'));
 }
 
+/** Ask before the deletion, which makes the brokers forget these names. */
+async function otherNamesOf(values: Values, id: string): Promise<string[]> {
+  try {
+    const host = await askCluster(values, (ask) => ask('GET /api/v1/hosts/{id}', { params: { id } }));
+    return [...(host.formerNames ?? []), ...(host.exporters ?? [])];
+  } catch (error) {
+    if (hasCode(error, 'NOT_FOUND')) return [];
+    throw error;
+  }
+}
+
 async function deleteHost(values: Values, hostId: string): Promise<number> {
+  const others = await otherNamesOf(values, hostId);
   const admin = adminClientOf(values);
   await admin.ask(adminDefinition.ForgetHost, { hostId }).finally(() => admin.close());
   const text = `deleted ${hostId} and its samples. It will be listed again if it reports\nthe bytes leave the disks when their files expire, after --retention-rollups. Backups keep them; an export loses them at its next run`;
-  process.stdout.write(`${values.switch('json') ? JSON.stringify({ hostId, state: 'retired' }) : text}\n`);
+  const kept =
+    others.length === 0 ? '' : `\nits other names keep their samples until you delete them, too: ${others.join(', ')}`;
+  process.stdout.write(`${values.switch('json') ? JSON.stringify({ hostId, state: 'retired' }) : text + kept}\n`);
   return 0;
 }
 

@@ -5,10 +5,10 @@ import { createChange, unlessGone } from '../answers/change.ts';
 import { request } from './api.ts';
 import { Problem } from './problem.tsx';
 import { may } from '../store/session.ts';
-import { hostName } from '../store/host.ts';
+import { type Host, hostName } from '../store/host.ts';
 
 interface DeleteHostProps {
-  readonly hostId: string;
+  readonly host: Pick<Host, 'hostId' | 'formerNames' | 'exporters'>;
   readonly onDeleted: () => void;
 }
 
@@ -19,8 +19,8 @@ export function DeleteHost(props: DeleteHostProps & { class?: string; children: 
       <button
         type="button"
         class={props.class}
-        aria-label={`Delete ${props.hostId}`}
-        title={`Delete ${props.hostId}`}
+        aria-label={`Delete ${props.host.hostId}`}
+        title={`Delete ${props.host.hostId}`}
         onClick={() => setConfirming(true)}
       >
         {props.children}
@@ -28,7 +28,7 @@ export function DeleteHost(props: DeleteHostProps & { class?: string; children: 
       <Show when={isConfirming()}>
         {/* The dialog is not inside the row, because rows may be sorted again while it is open. */}
         <Portal>
-          <ConfirmDialog hostId={props.hostId} onDeleted={props.onDeleted} onClose={() => setConfirming(false)} />
+          <ConfirmDialog host={props.host} onDeleted={props.onDeleted} onClose={() => setConfirming(false)} />
         </Portal>
       </Show>
     </Show>
@@ -38,8 +38,10 @@ export function DeleteHost(props: DeleteHostProps & { class?: string; children: 
 function ConfirmDialog(props: DeleteHostProps & { onClose: () => void }) {
   let dialog!: HTMLDialogElement;
   const deletion = createChange(() =>
-    request('DELETE /api/v1/hosts/{id}', { params: { id: props.hostId } }).catch(unlessGone),
+    request('DELETE /api/v1/hosts/{id}', { params: { id: props.host.hostId } }).catch(unlessGone),
   );
+  const otherNames = () =>
+    [...(props.host.formerNames ?? []), ...(props.host.exporters ?? [])].map(hostName).join(', ');
   onMount(() => dialog.showModal());
 
   async function remove(event: Event): Promise<void> {
@@ -51,12 +53,15 @@ function ConfirmDialog(props: DeleteHostProps & { onClose: () => void }) {
 
   return (
     <dialog ref={dialog} onClose={() => props.onClose()}>
-      <h2>Delete {hostName(props.hostId)}?</h2>
-      <p>This also deletes all samples that it has sent so far. If the host reports again, it reappears.</p>
+      <h2>Delete {hostName(props.host.hostId)}?</h2>
+      <p>This also deletes all samples that are stored under this name. If the host reports again, it reappears.</p>
       <p>
         Their bytes leave the disks when their files expire, by default after 400 days. Backups keep them, but an export
         loses them at its next run.
       </p>
+      <Show when={otherNames()}>
+        {(names) => <p>Its other names keep their samples until you delete them, too: {names()}.</p>}
+      </Show>
       <Problem text={deletion.problem()} />
       <form method="dialog" onSubmit={(event) => void remove(event)}>
         <button type="button" onClick={() => dialog.close()}>

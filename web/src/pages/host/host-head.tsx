@@ -61,7 +61,7 @@ export function HostHead(props: { host: ShownHost }) {
               <div class="controls">
                 <HostSilence hostId={id} labels={labelsOfHost(host())} />
                 <Show when={stateOf(host()) === 'offline' || (stateOf(host()) === 'removed' && host().sameAs)}>
-                  <DeleteHost hostId={id} onDeleted={() => go('/hosts')}>
+                  <DeleteHost host={host()} onDeleted={() => go('/hosts')}>
                     Delete
                   </DeleteHost>
                 </Show>

@@ -102,7 +102,7 @@ export function createLiveFleet(fleet: Fleet): FleetView {
         <>
           <HostNotes host={asKnown(host)} newestRowMs={newestRow() * 1000} />
           <Show when={stateNow(host) === 'offline'}>
-            <DeleteHost class="plain" hostId={host.hostId} onDeleted={() => void fleet.list.refresh()}>
+            <DeleteHost class="plain" host={host} onDeleted={() => void fleet.list.refresh()}>
               ×
             </DeleteHost>
           </Show>
