@@ -38,6 +38,7 @@ const AGENT_ID_MAX = 200;
 export function createTargets({ isLeading, tokenHosts, names = NO_NAMES, clock }: TargetsPorts): Targets {
   const storedName = (name: string, agent: string) =>
     instanceName(storedIdOf(names, hostIdFrom(name), agent as HostId));
+  const isFormerName = (agent: string) => names.of(agent).renamed !== undefined;
   let kept: TargetRoster | null = null;
   const roster = (): TargetRoster => (kept ??= new TargetRoster(clock.monotonic(), tokenHosts));
 
@@ -75,7 +76,7 @@ export function createTargets({ isLeading, tokenHosts, names = NO_NAMES, clock }
       return respond(request.parameters, async (parameters) => {
         const [state, pool] = [parameters.get('state') ?? '', parameters.get('scrapePool') ?? ''];
         const { data, warnings } = await runWork(
-          listTargets(current, state, pool, clock.monotonic(), storedName),
+          listTargets(current, state, pool, clock.monotonic(), storedName, isFormerName),
           clock,
           signal,
         );

@@ -102,8 +102,9 @@ export function* listTargets(
   pool: string,
   at: Millis,
   storedName: StoredName = (name) => name,
+  isFormerName: (agent: string) => boolean = () => false,
 ) {
-  const scrapers = roster.scrapers(at);
+  const scrapers = roster.scrapers(at).filter(({ hostId }) => !isFormerName(hostId));
   const alive = scrapers.filter((scraper) => isAlive(scraper, at));
   const warnings = warningsOf(roster, alive, at);
   const all = yield* withOwners(scrapers, pool, at);

@@ -3,6 +3,7 @@
 // Agents that return under another name, and their clones: whole brokers and agents on virtual time.
 import { strict as assert } from 'node:assert';
 import { suite } from 'uvu';
+import type { Json } from '../../../../src/actors/base/api/table/json.ts';
 import { job, MINUTE, watchedWorld, writeOf } from '../../../support/machines.ts';
 import { startAgent } from '../../../support/scenes.ts';
 
@@ -56,6 +57,35 @@ test('the alert of the former name ends, also after two renamings without broker
   await ask(broker().admin.forgetHost('web-1'));
   await advance(30_000);
   assert.deepEqual(await values(RATES), { 'localhost:8080': 1 }, 'deleting the former name frees nothing');
+});
+
+test("a host's local targets end with its former name and raise no alert, unless another machine scrapes them", async () => {
+  const { machine, advance, get, news } = await watchedWorld();
+  const rare = { scrape_interval: '1m' };
+  const local = jobs.map((one) => ({ ...one, ...rare }));
+  const second = machine('web-2', { jobs: local });
+  function start(name: string): void {
+    second.state.hostname = name;
+    second.start(name);
+    // An exporter with another hostname is not joined with the agent, so its silence would raise host-offline.
+    second.state.hostname = 'other';
+  }
+  machine('web-1', { jobs: [...local, job('mail', ['web-2:25'], {}, rare)] }).start();
+  await advance(MINUTE);
+  start('web-2');
+  await advance(3 * MINUTE);
+  second.stop();
+  start('shop-2');
+  await advance(2 * MINUTE);
+  const { data } = await get<{ data: { activeTargets: { agent: string }[] } }>('/prometheus/api/v1/targets');
+  assert.deepEqual(new Set(data.activeTargets.map(({ agent }) => agent)), new Set(['web-1', 'shop-2']));
+  await advance(5 * MINUTE);
+  assert.deepEqual(news(), []);
+  const { hosts } = await get<Json<'HostList'>>('/api/v1/hosts');
+  assert.deepEqual(
+    hosts.map(({ hostId }) => hostId),
+    ['localhost:8080', 'localhost:9100', 'shop-2', 'shop-2:8080', 'shop-2:9100', 'web-1', 'web-2:25'],
+  );
 });
 
 test('a pending alert fires under the new name only', async () => {
