@@ -21,6 +21,9 @@ function partOf(command: Command, wantsContributors: boolean): Command {
 /** The command without its subcommands and flags for contributors. */
 export const usersPart = (command: Command): Command => partOf(command, false);
 
-/** What `usersPart` leaves out; null if that is nothing. */
+/**
+ * What `usersPart` leaves out; null if that is nothing.
+ * @public for the scripts that write the reference and the man pages.
+ */
 export const contributorsPart = (command: Command): Command | null =>
   command.forContributors === undefined ? null : partOf(command, true);
