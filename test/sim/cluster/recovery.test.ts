@@ -14,7 +14,7 @@ import { vedette } from '../../../src/core/data/proto/proto.ts';
 import { createRandom } from '../../../src/streams/random.ts';
 import type { World } from '../../../scenarios/engine/world/world.ts';
 import type { MemoryDisk } from '../../../scenarios/engine/world/memory-disk.ts';
-import { readRows, startAgent, started, startSubscriber, stopSettled } from '../../support/scenes.ts';
+import { answerOf, readRows, startAgent, started, startSubscriber, stopSettled } from '../../support/scenes.ts';
 
 const test = suite('recovery');
 const [ONE, TWO, THREE, FOUR] = ['broker-1', 'broker-2', 'broker-3', 'broker-4'] as [
@@ -113,6 +113,23 @@ test('the recovered cluster has all rows, accepts new ones, and a new broker can
     await cluster.until('both are', () => ready(cluster, ONE)() && ready(cluster, TWO)());
     assert.equal(await rowsAt(cluster, TWO), counts);
     assert.equal(cluster.failures, []);
+  }
+});
+
+test('a deleted host stays deleted through a recovery, and keeps what it has sent since', async () => {
+  for (const snapshots of [undefined, { everyBytes: 200, tailBytesMin: 0, tailBytesMax: 200, horizonMs: 0 }]) {
+    const cluster = await started(12, 3, 1, snapshots);
+    const [, , ...others] = await withRows(cluster, 12);
+    await cluster.advance(30_000);
+    for (const host of ['a', 'b']) await answerOf(cluster, 'the deletion', cluster.broker(ONE).admin.forgetHost(host));
+    const { agent } = startAgent(cluster, 'b', 13);
+    await cluster.advance(2_500);
+    const [since] = await stopSettled(cluster, [agent]);
+    for (const id of cluster.ids) cluster.crash(id);
+    await recover(cluster, cluster.disk(ONE));
+    cluster.start(ONE);
+    await cluster.until('it serves alone', ready(cluster, ONE));
+    assert.equal(await rowsAt(cluster, ONE), [0, since, ...others]);
   }
 });
 

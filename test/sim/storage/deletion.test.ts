@@ -181,6 +181,22 @@ test('a merge leaves deleted samples out, and a replica that was away writes the
   assert.equal(noted, [2, 2, 2], 'for sql and export');
 });
 
+test('a deletion moves with its shard', async () => {
+  const world = await started({ brokers: 2 });
+  const first = world.ids.find((id) => world.broker(id).shards.has(0)) as BrokerId;
+  const second = world.ids.find((id) => id !== first) as BrokerId;
+  for (const host of ['back', 'gone']) await file(world, host, OLD, 100);
+  for (const host of ['back', 'gone']) await remove(world, host);
+  await file(world, 'back', OLD + 50_000, 30);
+  await answerOf(world, 'a snapshot', world.broker(first).admin.snapshot('shard-0'));
+  await answerOf(world, 'the removal', world.broker(second).admin.removeBroker(first));
+  await world.until('it has left', () => world.broker(second).view.node(first)?.membership !== 'leaving', MINUTE_MS);
+  if (world.isRunning(first)) world.crash(first);
+  await world.advance(5_000);
+  await assertCount(world, 'back', 30);
+  await assertCount(world, 'gone', 0);
+});
+
 test('a host that returns after more than a day does not get its old samples back', async () => {
   const world = await started();
   await file(world, 'back', OLD, 100);

@@ -6,7 +6,7 @@ import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
 import type { World } from '../../../scenarios/engine/world/world.ts';
 import type { BrokerId } from '../../../src/core/base/ids.ts';
 import { vedette } from '../../../src/core/data/proto/proto.ts';
-import { orders, requestOf } from '../../support/deltas.ts';
+import { exponential, orders, requestOf } from '../../support/deltas.ts';
 import { switchOff } from '../../support/rules-off.ts';
 import { allReady, answerOf, started } from '../../support/scenes.ts';
 import { write } from '../../support/stored-samples.ts';
@@ -479,6 +479,36 @@ test('a new series with the start of its process counts from zero also under a n
   await cluster.until('it is ready', allReady(cluster));
   await send(cluster, resource(SHOP, [counter(old(at + 60_000), 40, 'faults'), counter(old(at + 60_000), 1e6)]));
   assert.equal(await valuesOf(cluster, 'increase(faults_total[5m])'), [40]);
+});
+
+test('a sender that goes on after its deletion is not refused, and its earlier counts make no spike', async () => {
+  const cluster = await started(1, 1, 1);
+  const labels = { ...SHOP, 'service.instance.id': 'shop-1' };
+  const startMs = Math.floor(cluster.clock.now()) - DAY_MS;
+  let total = 1_000_000;
+  /** Each count grows by 1 in each report. */
+  async function report(times: number): Promise<void> {
+    for (let left = times; left > 0; left--) {
+      await cluster.advance(10_000);
+      const now = Math.floor(cluster.clock.now());
+      const deltas = [orders(now - 10_000, now, 1), exponential(now - 10_000, now, [total])];
+      assert.is(await send(cluster, resource(labels, [...counts(span(startMs, now), ++total), ...deltas])), '');
+    }
+  }
+  await report(12);
+  await cluster.advance(6 * 60_000);
+  await answerOf(cluster, 'the deletion', cluster.broker(running(cluster)[0] as BrokerId).admin.forgetHost('shop-1'));
+  assert.equal(await query(cluster, 'last_over_time({job="shop"}[1h])'), []);
+  await report(3);
+  // PromQL extends the growth of 2 by half an interval.
+  assert.equal(
+    (await increases(cluster)).map((value) => value.toFixed(1)),
+    ['2.5', '2.5', '2.5', '2.5'],
+  );
+  assert.equal(
+    [await valuesOf(cluster, 'orders_total'), await valuesOf(cluster, 'histogram_count(latency)')],
+    [[3], [3]],
+  );
 });
 
 test.run();
