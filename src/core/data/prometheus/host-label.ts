@@ -38,13 +38,13 @@ export const forMarked = (matchers: readonly Matcher[]): Matcher[] => [
 /** The labels of a marked series as they were sent. */
 export const asSent = remembered(({ [INSTANCE_MARK]: _, instance: __, ...labels }: Labels): Labels => labels);
 
-/** Results of rules. Their `host` may be anything, and they do not show that it is alive. */
-const COMPUTED = /:|^ALERTS/;
+/** The results of rules may name any host, and do not show that it is alive. */
+export const isResultOfRule = (metric: string): boolean => /:|^ALERTS/.test(metric);
 
 /** For a series without `instance`: true if it belongs to the host in its label `host`. */
 export function namesHost(metric: string, labels: Labels): boolean {
   const name = labels['host'];
-  if (name === undefined || COMPUTED.test(metric)) return false;
+  if (name === undefined || isResultOfRule(metric)) return false;
   // A name such as `localhost` does not say which machine it means.
   return isInstance(name) && !isOwnHost(name) && !isLocalName(name);
 }

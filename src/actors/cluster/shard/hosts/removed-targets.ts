@@ -4,6 +4,7 @@ import type { SampleRecord } from '../../../../core/data/model/frame.ts';
 import { isDerived } from '../../../../core/data/host-figures/derived.ts';
 import type { HostId, Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
+import { isResultOfRule } from '../../../../core/data/prometheus/host-label.ts';
 import { STALE } from '../../../../core/data/series/sample-record.ts';
 import type { SeriesStore, StoredSeries } from '../series/series-store.ts';
 
@@ -11,7 +12,7 @@ const isUp = ({ indexed }: StoredSeries): boolean => indexed.definition.metric =
 
 /** Rules go on for as long as their ranges reach back to the target. */
 export const isComputed = ({ indexed: { definition } }: StoredSeries): boolean =>
-  /:|^ALERTS/.test(definition.metric) || isDerived(definition);
+  isResultOfRule(definition.metric) || isDerived(definition);
 
 export const endsUp = ({ schema, columns, values }: Pick<SampleRecord, 'schema' | 'columns' | 'values'>): boolean =>
   values.includes(STALE) &&
