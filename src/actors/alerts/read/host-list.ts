@@ -3,6 +3,8 @@
 import { describeError, unavailable } from '../../../core/base/errors.ts';
 import { isLeaving, LEAVING_LABEL } from '../../../core/host/kubernetes/leaving.ts';
 import { limits } from '../../../core/base/limits.ts';
+import type { HostJob } from '../../../core/data/model/host-jobs.ts';
+import { deletionOfMachine, type HostNames, NO_NAMES } from '../../../core/features/names/host-names.ts';
 import { createProblemLog, LASTING_MS } from '../../../streams/problem-log.ts';
 import { createFetchHosts, type HostAnswer } from '../../query/queries/fetch-hosts.ts';
 import type { QueryPool } from '../../base/api/query-client.ts';
@@ -49,11 +51,20 @@ function withLeavingNodes(hosts: readonly HostAnswer[]): readonly HostAnswer[] {
   }));
 }
 
+/** The jobs of a target have ended with its deleted machine, unless they have gone on after the deletion. */
+function withDeletedMachine(host: HostAnswer, names: HostNames): HostAnswer {
+  const isSilent = ({ state }: HostJob) => state === 'silent';
+  const deletedMs = host.jobs.some(isSilent) ? deletionOfMachine(names, host.hostId) : undefined;
+  if (deletedMs === undefined) return host;
+  const hasEnded = (job: HostJob) => isSilent(job) && job.sinceMs <= deletedMs + limits.jobs.togetherMs;
+  return { ...host, jobs: host.jobs.map((job) => (hasEnded(job) ? { ...job, state: 'ended' } : job)) };
+}
+
 /** True for a target of OTLP whose silence is no outage. */
 export const mayBeSilent = ({ kind, jobs }: HostAnswer): boolean =>
   kind === 'target' && jobs.length > 0 && jobs.every(({ mayEnd }) => mayEnd === true);
 
-export function createHostList(ports: ListPorts): HostList {
+export function createHostList(ports: ListPorts, names = NO_NAMES): HostList {
   const fetchHosts = createFetchHosts(ports.pool);
   const report = createProblemLog('listing the hosts for alerts', ports, LASTING_MS);
   let hosts: Hosts = new Map();
@@ -80,7 +91,7 @@ export function createHostList(ports: ListPorts): HostList {
     async refresh() {
       try {
         const answer = await fetchHosts([]);
-        const all = withLeavingNodes(answer.hosts);
+        const all = withLeavingNodes(answer.hosts).map((host) => withDeletedMachine(host, names));
         const listed = new Map<string, HostAnswer>();
         for (const host of all) if (host.state !== 'removed') listed.set(host.hostId, host);
         hosts = listed;

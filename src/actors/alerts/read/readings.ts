@@ -11,6 +11,7 @@ import { limits } from '../../../core/base/limits.ts';
 import { isOwnHost, matchHosts, ownHostOf, shownName } from '../../../core/data/model/own-hosts.ts';
 import type { vedette } from '../../../core/data/proto/proto.ts';
 import { each } from '../../../core/base/work.ts';
+import { namesIn } from '../../../core/features/names/host-names.ts';
 import { runWork } from '../../../streams/run-work.ts';
 import { type BuiltInPorts, createBuiltInReading } from './built-in-reading.ts';
 import type { AlertContext } from '../context.ts';
@@ -67,7 +68,7 @@ export function createReadings(
   ports: BuiltInPorts & EarlierPorts & PartsPorts & Pick<AlertContext, 'externalLabels'>,
 ): Readings {
   const { pool, clock, state } = ports;
-  const list = createHostList(ports);
+  const list = createHostList(ports, namesIn(state));
   const presence = createMetricPresence(ports);
   const withDetails = createSeriesDetails(ports, list);
   const withHolds = holdEarlierTroubles(ports);

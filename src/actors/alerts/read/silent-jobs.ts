@@ -50,30 +50,6 @@ export function goingOn(hosts: Iterable<HostAnswer>, now: Millis): Map<string, M
   return youngest;
 }
 
-/** By target, the host with an agent on which it runs. */
-export type Machines = ReadonlyMap<string, HostAnswer>;
-
-/** A machine that has left the list stays known as `retired`, for as long as its targets are listed. @param before the last result. */
-export function machinesOf(hosts: readonly HostAnswer[], before: Machines): Machines {
-  const agents = new Map(hosts.filter(hasAgent).map((host) => [host.hostId, host]));
-  const machines = new Map<string, HostAnswer>();
-  for (const { hostId, sameAs, writer } of hosts) {
-    const last = before.get(hostId);
-    // A target such as `web-2:9100` has the name of its machine.
-    const listed = agents.get(sameAs ?? writer ?? hostId.split(':')[0] ?? '');
-    const machine = listed ?? (last && { ...last, state: 'retired' });
-    if (machine !== undefined) machines.set(hostId, machine);
-  }
-  return machines;
-}
-
-/** A job that has gone on after the end of a deleted machine did not depend on that machine's agent. */
-function memberOf(job: HostJob, host: HostAnswer, machines: Machines): Member {
-  const machine = machines.get(host.hostId) ?? host;
-  const hasOutlived = machine.state === 'retired' && job.sinceMs > machine.lastSeen + togetherMs;
-  return { ...job, host, machine: hasOutlived ? host : machine };
-}
-
 /** An agent that is away has its own alert, and one that is back needs a moment. So does a single machine that is silent altogether. */
 function isHostToBlame(members: readonly Member[], now: Millis): boolean {
   const isAway = ({ machine }: Member) =>
@@ -87,14 +63,15 @@ const latestOf = (jobs: readonly HostJob[], leastMs: Millis): Millis =>
   jobs.reduce((ms, { sinceMs }) => Math.max(ms, sinceMs), leastMs);
 
 /** @param stoppedMs the latest sample of the instances that have stopped, by job. It outlasts them, because removed ones soon leave the list. */
-export function jobsOf(
-  hosts: readonly HostAnswer[],
-  machines: Machines,
-  stoppedMs: Map<string, Millis>,
-  now: Millis,
-): Jobs {
+export function jobsOf(hosts: readonly HostAnswer[], stoppedMs: Map<string, Millis>, now: Millis): Jobs {
   for (const [name, ms] of stoppedMs) if (now - ms > beginsWithinMs || ms > now) stoppedMs.delete(name);
   const reporting = new Set<string>();
+  let byId: ReadonlyMap<string, HostAnswer> | undefined;
+  /** A target such as `web-2:9100` has the name of its machine. */
+  function machineOf(host: HostAnswer): HostAnswer {
+    byId ??= new Map(hosts.map((one) => [one.hostId, one]));
+    return byId.get(host.sameAs ?? host.writer ?? host.hostId.split(':')[0] ?? '') ?? host;
+  }
   /** For each job, since when each of its senders has reported it. */
   const senders = new Map<string, Map<string, Millis>>();
   const stopped = new Map<string, Member[]>();
@@ -107,7 +84,8 @@ export function jobsOf(
         began.set(sent, Math.min(job.sinceMs, began.get(sent) ?? job.sinceMs));
         reporting.add(name).add(sent);
       } else
-        for (const key of new Set([name, sent])) cached(stopped, key, () => []).push(memberOf(job, host, machines));
+        for (const key of new Set([name, sent]))
+          cached(stopped, key, () => []).push({ ...job, host, machine: machineOf(host) });
     }
   const silent = new Map<string, SilentJob>();
   for (const [key, all] of stopped) {

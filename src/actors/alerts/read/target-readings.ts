@@ -17,16 +17,7 @@ import { serviceNamed, SERVICES } from '../../../core/host/services/catalog.ts';
 import type { HostAnswer } from '../../query/queries/fetch-hosts.ts';
 import type { AlertContext } from '../context.ts';
 import { type HostList, mayBeSilent } from './host-list.ts';
-import {
-  goingOn,
-  hasAgent,
-  isReporting,
-  type Jobs,
-  jobsOf,
-  type Machines,
-  machinesOf,
-  silentReading,
-} from './silent-jobs.ts';
+import { goingOn, hasAgent, isReporting, type Jobs, jobsOf, silentReading } from './silent-jobs.ts';
 import type { Reading } from './reading.ts';
 
 export interface TargetReadingsPorts extends Pick<AlertContext, 'clock' | 'rules'> {
@@ -133,22 +124,14 @@ function createServiceHolds({ alerts, rules, clock }: TargetReadingsPorts) {
   };
 }
 
-/** The function returns the jobs in the current list of hosts. */
-function followJobs({ clock }: TargetReadingsPorts, list: HostList): () => Jobs {
-  const known = new WeakMap<object, Jobs>();
-  const stoppedMs = new Map<string, Millis>();
-  let machines: Machines = new Map();
-  function read(): Jobs {
-    const hosts = [...list.current().values(), ...list.removed()];
-    machines = machinesOf(hosts, machines);
-    return jobsOf(hosts, machines, stoppedMs, clock.now());
-  }
-  return () => cached(known, list.current(), read);
-}
-
 export function createTargetReadings(ports: TargetReadingsPorts, list: HostList) {
+  const known = new WeakMap<object, Jobs>();
   const serviceHolds = createServiceHolds(ports);
-  const jobs = followJobs(ports, list);
+  const stoppedMs = new Map<string, Millis>();
+  const jobs = (): Jobs =>
+    cached(known, list.current(), () =>
+      jobsOf([...list.current().values(), ...list.removed()], stoppedMs, ports.clock.now()),
+    );
   const isOn = (test: (rule: Rule) => boolean) => [...ports.rules().values()].some((rule) => !rule.off && test(rule));
   const silenceOf = (job: HostJob) => jobs().silent.get(jobName(job)) ?? jobs().silent.get(sentJobName(job));
 

@@ -7,6 +7,7 @@ import { didYouMean } from '../../../core/base/text/did-you-mean.ts';
 import {
   type ErrorCode,
   failedPrecondition,
+  hasCode,
   invalidArgument,
   notFound,
   unavailable,
@@ -81,15 +82,21 @@ const acceptancesToDelete = (host: HostId, { state }: ControlGroup) =>
     .filter(({ body }) => readAcceptance(JSON.parse(body)).host === host)
     .map((document) => ({ ...document, body: '' }));
 
-function changesAfterDeletion(host: HostId, control: ControlGroup) {
+async function recordDeletion(host: HostId, { control, clock }: AdminServicePorts, change: ControlChanges['change']) {
   const names = namesIn(control.state);
-  const freed = factsAfterDeletion(names, host).map(([name, facts]) => ({
+  const hasNames = control.state.features.has('release-0.8');
+  const facts = hasNames ? factsAfterDeletion(names, host, Math.round(clock.now())) : [];
+  const freed = facts.map(([name, changed]) => ({
     kind: nameKind.name,
     name,
     version: names.versionOf(name),
-    body: bodyOf(facts),
+    body: bodyOf(changed),
   }));
-  return [...acceptancesToDelete(host, control), ...freed];
+  for (const documentChanged of [...acceptancesToDelete(host, control), ...freed])
+    await change({ documentChanged }).catch((error: unknown) => {
+      // A new document only keeps `job-silent` quiet, so the deletion succeeds without room for it.
+      if (documentChanged.version !== 0 || !hasCode(error, 'RESOURCE_EXHAUSTED')) throw error;
+    });
 }
 
 export function createAdminService(ports: AdminServicePorts): AdminService & ControlChanges & { stop(): void } {
@@ -197,7 +204,7 @@ export function createAdminService(ports: AdminServicePorts): AdminService & Con
       const host = parseHostId(name, 'id');
       const group = shardGroup(shardOf(host));
       await askLeader({ what: 'forget', group, host }, () => leaderOf(group), clock.monotonic() + deadlineMs());
-      for (const documentChanged of changesAfterDeletion(host, control)) await change({ documentChanged });
+      await recordDeletion(host, ports, change);
     },
     async snapshot(name) {
       const group = parseGroup(name, view.status().shards.length);

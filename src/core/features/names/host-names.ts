@@ -23,6 +23,8 @@ export interface NameFacts {
   readonly machine?: { readonly host: HostId; readonly fromMs: Millis; readonly joinedMs: Millis } | undefined;
   /** By the brokers' clock, the agent left the name at `atMs`. */
   readonly renamed?: { readonly to: HostId; readonly atMs: Millis } | undefined;
+  /** When the machine of this name, or the one that this target has run on, was deleted. It is forgotten after about an hour. */
+  readonly deletedMs?: Millis | undefined;
 }
 
 /** It needs the format `release-0.8`. */
@@ -128,17 +130,23 @@ export const NO_NAMES: HostNames = createHostNames(() => ({ get: () => undefined
 /** The body of a document. An empty one deletes it. */
 export const bodyOf = (facts: NameFacts): string => JSON.stringify(facts).replace(/^\{\}$/, '');
 
+/** The time at which the machine of a target was deleted, if that was lately. */
+export const deletionOfMachine = (names: HostNames, target: string): Millis | undefined =>
+  names.of(target).deletedMs ?? names.of(target.split(':')[0] ?? '').deletedMs;
+
 /** The documents that change when a host or a target is deleted. A machine frees its local names, and its exporters are hosts again. */
-export function factsAfterDeletion(names: HostNames, deleted: HostId): [HostId, NameFacts][] {
+export function factsAfterDeletion(names: HostNames, deleted: HostId, now: Millis): [HostId, NameFacts][] {
   /** Only the past of a former name is deleted. The machine goes on. */
   const successor = names.of(deleted).renamed?.to;
   const isGone = (host: HostId | undefined) => host !== undefined && names.current(host) === deleted;
   const passedOn = <Fact extends Writer>(fact: Fact | undefined) =>
     fact?.host === deleted ? { ...fact, host: successor } : fact;
-  function after(name: HostId, { writer, machine, renamed }: NameFacts): NameFacts {
-    if (name === deleted) return { writer: writer && {} };
+  function after(name: HostId, { writer, machine, renamed, deletedMs }: NameFacts): NameFacts {
+    // Only a name without a port can begin the names of targets, as `web-2` does in `web-2:9100`.
+    if (name === deleted) return { writer: writer && {}, deletedMs: name.includes(':') ? undefined : now };
     if (successor !== undefined)
       return {
+        deletedMs,
         writer: passedOn(writer),
         machine: passedOn(machine) as NameFacts['machine'],
         renamed: renamed?.to === deleted ? { ...renamed, to: successor } : renamed,
@@ -147,11 +155,13 @@ export function factsAfterDeletion(names: HostNames, deleted: HostId): [HostId, 
       writer: isGone(writer?.host) ? {} : writer,
       machine: isGone(machine?.host) ? undefined : machine,
       renamed,
+      deletedMs: isGone(writer?.host) || isGone(machine?.host) ? now : deletedMs,
     };
   }
-  const changed = names.all().flatMap(([name, facts]): [HostId, NameFacts][] => {
+  const all = new Map(names.all()).set(deleted, names.of(deleted));
+  const changed = [...all].flatMap(([name, facts]): [HostId, NameFacts][] => {
     const next = after(name, facts);
-    const isSame = (['writer', 'machine', 'renamed'] as const).every((fact) => next[fact] === facts[fact]);
+    const isSame = (['writer', 'machine', 'renamed', 'deletedMs'] as const).every((fact) => next[fact] === facts[fact]);
     return isSame ? [] : [[name, next]];
   });
   // The others lead to the successor through the deleted name, so its own document changes last.

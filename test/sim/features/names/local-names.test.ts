@@ -102,11 +102,26 @@ test('a dead machine is told once, and its deletion frees its name for a new mac
   assert.match(news().join('|'), /^over: web-1[^|]*$/, 'the job mail has ended with its machine');
 });
 
+test('the jobs of a deleted machine stay ended for a new leader', async () => {
+  const { cluster, machine, advance, news, ask, broker } = await watchedWorld();
+  const jobs = [job('mail', ['localhost:25']), job('shop', ['web-1:8080']), job('node', ['10.0.0.1:9100'])];
+  const web = machine('web-1', { jobs });
+  web.start();
+  await advance(MINUTE);
+  web.stop();
+  await advance(MINUTE);
+  await ask(broker().admin.forgetHost('web-1'));
+  for (const id of cluster.ids) cluster.crash(id);
+  for (const id of cluster.ids) cluster.start(id);
+  await advance(6 * MINUTE);
+  assert.doesNotMatch(news().join('|'), /No samples arrive/);
+});
+
 test('a job that outlives the deleted agent of its machine is still watched', async () => {
   const { cluster, machine, advance, news, ask, broker, write } = await watchedWorld();
   const web = machine('web-1');
   web.start();
-  for (let round = 0; round < 6; round++) {
+  for (let round = 0; round < 8; round++) {
     await write(writeOf({ instance: 'web-1:25', job: 'mail' }, { up: 1 }, [cluster.clock.now()]));
     await advance(30_000);
     if (round === 0) web.stop();
@@ -155,6 +170,9 @@ test('a name is forgotten when no machine has samples for it, unless it is on lo
   for (const name of ['build-7', 'shop', 'localhost:25', 'localhost:80']) await send('web-1', name);
   await send('web-2', 'localhost:80');
   for (const name of ['build-7', 'localhost:80']) await ask(broker().admin.forgetHost(name));
+  // A deletion is remembered for an hour.
+  cluster.clock.jump(60 * MINUTE);
+  for (const id of cluster.ids) cluster.clockOf(id).leap(60 * MINUTE);
   await advance(11 * MINUTE);
   const stored = broker().documents.state.documents.all('name');
   assert.deepEqual(
