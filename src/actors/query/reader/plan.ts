@@ -130,6 +130,7 @@ function* planGroups(
       headers,
       hosts,
       top,
+      unranked: top === null ? [] : splitGroups(request, hostGroups.names),
       ...series,
       ...sizes,
       ...optionsOf(request),
@@ -147,6 +148,12 @@ function* planGroups(
       };
     },
   };
+}
+
+/** @param names by the group of their host. */
+function splitGroups({ splitHosts = [] }: ReduceRequest, names: readonly string[]): number[] {
+  const split = new Set(splitHosts);
+  return split.size === 0 ? [] : names.flatMap((name, group) => (split.has(name) ? group : []));
 }
 
 const nameFirsts = (

@@ -12,9 +12,7 @@ import {
 import { endOfHost, type ReduceRequest, stepOf, stepsOf } from '../../../core/data/compute/request.ts';
 import { hostTestOf } from '../../../core/data/compute/screen.ts';
 import { matchHostNames } from '../../../core/data/model/own-hosts.ts';
-import { groupBy } from '../../../core/base/collections.ts';
 import type { Millis } from '../../../core/base/ids.ts';
-import { MINUTE_MS } from '../../../core/base/text/units.ts';
 import type { Work } from '../../../core/base/work.ts';
 import { type Pace, runPaced } from '../../../streams/run-work.ts';
 import { later } from './find-series.ts';
@@ -92,19 +90,11 @@ async function reduceBoth(reduction: LongReduction, request: ReduceRequest): Pro
     cut > request.endMs
       ? null
       : reduceMemory(reduction, shards, { ...request, startMs: cut, top: null, holdsFirsts }, pace);
-  // Ends are whole minutes, so that rollups can answer.
-  const byEnd = groupBy(storedHosts(shards, request.hosts), ({ host }) =>
-    Math.min(cut, Math.floor(endOfHost(request, host) / MINUTE_MS) * MINUTE_MS),
-  );
-  const older = (async (): Promise<Unmerged> => {
+  // A host that ends before the range has nothing to add.
+  const hosts = storedHosts(shards, request.hosts).filter(({ host }) => endOfHost(request, host) > request.startMs);
+  const older = (async () => {
     const next = (holdsFirsts ? (await newer)?.firsts : null) ?? [];
-    const query = { shards: shards.map(({ id }) => id), request };
-    const usual = await files.reduce({ ...query, beforeMs: cut, hosts: byEnd.get(cut) ?? [], next });
-    const parts = [usual];
-    for (const [beforeMs, hosts] of byEnd)
-      if (beforeMs < cut && beforeMs > request.startMs)
-        parts.push(await files.reduce({ ...query, beforeMs, hosts, next: [] }));
-    return { ...usual, groups: parts.flatMap(({ groups }) => groups) };
+    return files.reduce({ shards: shards.map(({ id }) => id), request, beforeMs: cut, hosts, next });
   })();
   // Await both together, because an unhandled rejection of either one would end the process.
   const [stored, inMemory] = await Promise.all([older, newer]);

@@ -55,7 +55,9 @@ export function encodeRequest({ request, shards, readFrom }: PartRequest): Uint8
     screen: request.screen ?? null,
     inThread: request.inThread ?? null,
     onlyNames: request.onlyNames ?? null,
+    overGaps: request.overGaps ?? null,
     hostEnds: { ...request.hostEnds },
+    splitHosts: [...(request.splitHosts ?? [])],
   }).finish();
 }
 
@@ -66,10 +68,16 @@ export function decodeRequest(bytes: Uint8Array): PartRequest {
   const top = k === 0 ? null : { k, lowest, rest };
   const fn = parseFunction(message.fn);
   const range = { startMs, endMs, stepMs: stepMs === 0 ? null : stepMs };
-  const ends = Object.keys(message.hostEnds).length > 0 && { hostEnds: message.hostEnds };
-  const hints = { ...screenFrom(message.screen), ...(message.inThread && { inThread: true }), ...ends };
+  const options = {
+    ...screenFrom(message.screen),
+    ...(message.inThread && { inThread: true }),
+    ...(message.onlyNames && { onlyNames: true }),
+    ...(message.overGaps && { overGaps: true }),
+    ...(Object.keys(message.hostEnds).length > 0 && { hostEnds: message.hostEnds }),
+    ...(message.splitHosts.length > 0 && { splitHosts: message.splitHosts }),
+  };
   return {
-    request: { fn, metrics, hosts, labels, by, ...range, top, ...hints, ...(message.onlyNames && { onlyNames: true }) },
+    request: { fn, metrics, hosts, labels, by, ...range, top, ...options },
     shards,
     readFrom: READ_FROM[message.readFrom] ?? 'confirmed',
   };

@@ -36,6 +36,8 @@ export interface Job {
   readonly seriesGroups: number;
   /** Null to return all groups. A top k requires a single step. */
   readonly top: Top | null;
+  /** The groups of `ReduceRequest.splitHosts`. A top k has them beside its k best. */
+  readonly unranked?: readonly number[];
   /** As in `ReduceRequest`. */
   readonly holdsFirsts?: boolean;
   /** Jobs with the same key usually select the same columns, and may share summaries of chunks (native/summaries.h). 0 keeps none. */

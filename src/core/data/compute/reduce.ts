@@ -241,9 +241,10 @@ const isRankable = ({ cells, runs }: Group): boolean =>
     ({ fromMs, toMs }) => runs.length === seriesIn(cells, 0) && fromMs === runs[0]?.fromMs && toMs === runs[0].toMs,
   );
 
-function select({ fn }: Job, groups: readonly Group[], { k, lowest, rest }: Top): ReducedGroups {
+function select({ fn, unranked }: Job, groups: readonly Group[], { k, lowest, rest }: Top): ReducedGroups {
   const values = groups.map(({ cells, sketches }) => valueOf(fn, cells, 0, sketches[0]));
-  const rankable = groups.map(isRankable);
+  const split = new Set(unranked);
+  const rankable = groups.map((one) => isRankable(one) && !split.has(one.group));
   const withValue = values.filter((value) => !Number.isNaN(value)).length;
   const sorted = Float64Array.from(values.filter((value, at) => rankable[at] && !Number.isNaN(value))).sort();
   const last =

@@ -15,6 +15,8 @@ export interface ReduceRequest {
   readonly hosts: readonly string[];
   /** By host: its samples from this time on do not count. Only for series that are in no rows (features/names/count-once.ts). */
   readonly hostEnds?: Readonly<Record<string, Millis>>;
+  /** Hosts that have only a part of a machine's samples. Neither a top k nor a screen leaves them out, because a part has no rank. */
+  readonly splitHosts?: readonly string[];
   /** Values that labels of the series or of the host must have: names or globs. '' matches a missing label. */
   readonly labels: Readonly<Record<string, string>>;
   /** `host`, `metric`, `series` (series-group.ts), or a label of the series or of the host. Empty puts everything into one group. */
@@ -31,6 +33,8 @@ export interface ReduceRequest {
   readonly inThread?: boolean;
   /** Only the keys of the groups are needed, so no sample is read. It requires `by: ['metric']` or `['series']`, and no steps or labels. */
   readonly onlyNames?: boolean;
+  /** A gap that a restore or a recovery has left does not count as missing (queries/over-gaps.ts). */
+  readonly overGaps?: boolean;
   /** Within a broker: files have the samples before the range, so the first stretch of each counter is held back for them (growth.ts). */
   readonly holdsFirsts?: boolean;
 }

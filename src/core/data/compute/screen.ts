@@ -22,11 +22,12 @@ export const screenFrom = (message?: { [Field in keyof Screen]?: Screen[Field] |
   message && { screen: { limit: message.limit ?? 0, isBelow: message.isBelow === true, kept: message.kept ?? [] } };
 
 /** Undefined if all groups must be returned. With labels, a host may have several groups. */
-export function hostTestOf({ screen, fn, by, labels, stepMs, top }: ReduceRequest): HostTest | undefined {
+export function hostTestOf(request: ReduceRequest): HostTest | undefined {
+  const { screen, fn, by, labels, stepMs, top, splitHosts = [] } = request;
   const hasOneCell = by.join() === 'host' && stepMs === null && Object.keys(labels).length === 0;
   if (screen === undefined || !hasOneCell || top !== null || fn.kind === 'quantile') return undefined;
   const { limit, isBelow } = screen;
-  const kept = new Set(screen.kept);
+  const kept = new Set([...screen.kept, ...splitHosts]);
   return (host, cells, at) => {
     const value = valueOf(fn, cells, at);
     // The rate of several series may be less than their sum (rate.ts).

@@ -5,7 +5,7 @@
 //                           fromMs  joinedMs
 import type { HostId, Millis } from '../../base/ids.ts';
 import { limits } from '../../base/limits.ts';
-import { each, type Work } from '../../base/work.ts';
+import { each, mapped, type Work } from '../../base/work.ts';
 import { valueOf } from '../../data/compute/cells.ts';
 import type { PartialGroup, PartialResult } from '../../data/compute/partial.ts';
 import type { ReduceRequest } from '../../data/compute/request.ts';
@@ -35,25 +35,29 @@ export function countedOnce(request: ReduceRequest, all: readonly Twin[]): Count
   for (const { exporter, host, fromMs } of twins) if (fromMs > startMs) hostOf.set(exporter, host);
   const wider = { ...request, hostEnds, hosts: [...hosts, ...[...hostOf.keys()].filter((name) => !isWanted(name))] };
   const at = by.indexOf('host');
+  if (hostOf.size === 0 || at < 0) return { request: wider, join: (partials) => mapped(partials, 1, (one) => one) };
+  const split = new Set([...hostOf].flat());
 
   function* join(partials: readonly PartialResult[]): Work<readonly PartialResult[]> {
-    if (hostOf.size === 0 || at < 0) return partials;
     const groups: PartialGroup[] = [];
+    /** The split hosts that have a value, by the names under which the shards have counted them. */
     const withValue = new Set<string>();
     for (const partial of partials)
       yield* each(partial.groups, 100, (group) => {
-        const key = group.key?.map((value, place) => (place === at ? (hostOf.get(value) ?? value) : value)) ?? null;
-        groups.push({ ...group, key });
-        if (!Number.isNaN(valueOf(fn, group.cells, 0, group.sketches[0]))) withValue.add(String(key));
+        const name = group.key?.[at] ?? '';
+        const host = hostOf.get(name);
+        groups.push(host === undefined ? group : { ...group, key: group.key?.with(at, host) ?? null });
+        if (split.has(name) && !Number.isNaN(valueOf(fn, group.cells, 0, group.sketches[0]))) withValue.add(name);
       });
+    const doubled = withValue.size - new Set([...withValue].map((name) => hostOf.get(name) ?? name)).size;
+    const counted = partials.reduce((sum, { groupsWithValue }) => sum + groupsWithValue, 0);
     // The parts of a host must be in one result. The others still say what they lack.
     return partials.map((partial, place) =>
       place === 0
-        ? { ...partial, groups, groupsWithValue: withValue.size }
+        ? { ...partial, groups, groupsWithValue: request.top === null ? 0 : counted - doubled }
         : { ...partial, groups: [], groupsWithValue: 0 },
     );
   }
 
-  // A host may have a part in two shards, so neither can tell its rank.
-  return { request: hostOf.size === 0 || at < 0 ? wider : { ...wider, top: null, screen: undefined }, join };
+  return { request: { ...wider, splitHosts: [...split] }, join };
 }

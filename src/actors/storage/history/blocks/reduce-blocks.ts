@@ -3,6 +3,7 @@ import { type Chunk, countOf } from '../../../../core/data/blocks/format.ts';
 import { byFirstTime, type LoadedChunks, Unpacker } from '../../../../core/data/blocks/unpacker.ts';
 import { type FirstStretch, isGrowth } from '../../../../core/data/compute/growth.ts';
 import { type PartialResult, widened } from '../../../../core/data/compute/partial.ts';
+import { endOfHost } from '../../../../core/data/compute/request.ts';
 import { type AddedSeries, REDUCED_FIELDS, SeriesCells } from '../../../../core/data/compute/series-cells.ts';
 import { cached } from '../../../../core/base/cached.ts';
 import { invalidArgument } from '../../../../core/base/errors.ts';
@@ -145,9 +146,15 @@ class Reduction {
     return { host, hostLabels: labels, deltaMetrics, definition: next?.definition ?? filed, next };
   }
 
+  /** The end of a host counts in whole minutes, so that rollups can answer. */
+  #endOf(host: HostId): Millis {
+    return Math.min(endOf(this.#query), minuteOf(endOfHost(this.#query.request, host)));
+  }
+
   plan(series: SeriesChunks, { samplesFromMs, hasAllRollups }: ShardBlocks): Planned {
     const { fn, startMs, stepMs } = this.#query.request;
-    const beforeMs = endOf(this.#query);
+    const beforeMs = this.#endOf(series.host);
+    if (beforeMs <= startMs) return { series, chunks: [], sampled: null };
     const { chunks } = series;
     const isLong = startMs < samplesFromMs || beforeMs - startMs >= limits.history.minutesFromMs;
     const usesMinutes = fn.kind !== 'quantile' && (stepMs === null ? isLong : stepMs % MINUTE_MS === 0);
@@ -184,7 +191,8 @@ class Reduction {
   *#add({ series, sampled, chunks: planned }: Planned, loaded: LoadedChunks): Work<void> {
     const { host, definition } = series;
     const { fn, startMs } = this.#query.request;
-    const endMs = endOf(this.#query) - 1;
+    const endMs = this.#endOf(host) - 1;
+    if (endMs < startMs) return;
     const within = (all: TimesAndValues) => between(all, startMs, endMs);
     if (sampled === null) {
       const samples = within(yield* measuredSamples(this.#samples, loaded, { ...series, chunks: planned }, endMs));
@@ -201,8 +209,8 @@ class Reduction {
       marks,
     );
     const samples = within(withLater(overlaid(rolledUp, others), overlaid(samplesIn(marks, sampled), series.recent)));
-    const [fromMs, toMs] = minutesOf(this.#query);
-    const spans = [...spansOf(rollups, without(sampled, fromMs, toMs + 1), asRollups(samples))];
+    const minutes = without(sampled, minuteOf(startMs), minuteOf(endMs) + MINUTE_MS);
+    const spans = [...spansOf(rollups, minutes, asRollups(samples))];
     if (spans.length > 0) yield* this.cells.addSpans(this.#take(host, definition.series), spans);
   }
 }
