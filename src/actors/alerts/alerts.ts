@@ -32,6 +32,8 @@ export interface Alerts {
     readonly id: string | null;
     readonly withLogLines: boolean;
   }): Pick<Json<'AlertList'>, 'past'> & { readonly alerts: readonly AlertJson[] };
+  /** The hosts of the last round of the rules. Only the leader has rounds. */
+  hosts(): ReadonlyMap<string, Json<'Host'>>;
   /** The labels of an active alert, as PromQL shows them. */
   promqlLabels(id: string): Readonly<Record<string, string>> | undefined;
   /** Says for each receiver what was sent, or why not. @throws VedetteError NOT_FOUND */

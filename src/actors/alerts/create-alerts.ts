@@ -167,6 +167,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     ...createReceivers(context),
     acceptances: createAcceptances(context),
     inhibitions: createInhibitions(context),
+    hosts,
     routes: stores.routes,
     externalLabels: () => ([...documents.receivers().values()].some(wantsExternalLabels) ? knownLabels() : null),
     completeness: stores.rules.completeness,

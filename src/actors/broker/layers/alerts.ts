@@ -24,6 +24,7 @@ import { createTargets } from '../../features/targets/targets.ts';
 import { createUpkeep } from '../../features/upkeep/upkeep.ts';
 import { createRecordingRules } from '../../query/promql/recording-rules.ts';
 import { createRuleErrors, type RunsByKind } from '../../query/promql/rule-errors.ts';
+import type { HostAnswer } from '../../query/queries/fetch-hosts.ts';
 import { overGaps } from '../../query/queries/over-gaps.ts';
 import { hasExpired } from '../../storage/history/has-expired.ts';
 import { later } from '../later.ts';
@@ -67,8 +68,9 @@ export function startAlerts(below: Below) {
   const recordingRules = createRecordingRules({ ...documents, ruleErrors, promql, samples, isLeading: evaluates });
   stops.add(recordingRules);
   const pool = createLocalPool(query.service);
+  const listedHosts = (): Iterable<HostAnswer> => alerts.hosts().values();
   const names = stops.add(
-    startNames({ ...documents, names: namesIn(control.state), isLeading: evaluates, promql, pool }),
+    startNames({ ...documents, names: namesIn(control.state), isLeading: evaluates, promql, pool, listedHosts }),
   );
   const { checks, targets } = startChecksAndTargets(below, documents, tokenHosts);
   const alerts = createAlerts({

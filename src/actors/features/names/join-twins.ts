@@ -18,8 +18,10 @@ const BOOTS = 'max by (instance) (timestamp(system_uptime_seconds{job=""}) - sys
 /** With --prefer-exporter, an agent leaves this to the exporter. That one must stay a host then, or nobody has the figure. */
 const MEASURING = 'group by (instance) (system_memory_utilization_ratio{job=""})';
 
-const { apartMs, joinsAtOnce } = limits.names;
+const { apartMs, joinsAtOnce, settleMs, settledEveryMs } = limits.names;
 const RENAMED_MS: Millis = 60_000;
+
+const hasAgent = ({ labels }: HostAnswer): boolean => labels['host.name'] !== undefined;
 
 /** The time since which an agent has reported the machine, under any of its names. */
 async function firstSeenOf(store: NameStore, host: HostId): Promise<Millis> {
@@ -36,7 +38,7 @@ async function byInstance(store: NameStore, query: string): Promise<Map<HostId, 
 async function survey(store: NameStore, found: Awaited<ReturnType<NameStore['ask']>>, hosts: readonly HostAnswer[]) {
   const { names } = store;
   const boots = await byInstance(store, BOOTS);
-  const withAgent = hosts.filter(({ labels }) => labels['host.name'] !== undefined);
+  const withAgent = hosts.filter(hasAgent);
   const agents = new Map<string, AgentMachine>();
   for (const { hostId, labels, addresses = [], state } of withAgent) {
     const id = hostId as HostId;
@@ -58,14 +60,15 @@ async function survey(store: NameStore, found: Awaited<ReturnType<NameStore['ask
   return { pages, agents, measuring: [...agents.values()].filter(({ id }) => measures.has(id)) };
 }
 
-export function createTwinJoiner(store: NameStore): () => Promise<void> {
+/** The function returns true if its last changes or doubts need another look soon. */
+function createRound(store: NameStore): () => Promise<boolean> {
   const { names, clock } = store;
   /** Since when each joined exporter has had another time of boot than its agent. After a reboot, one of them tells it first. */
   let differing = new Map<HostId, Millis>();
 
-  return async function joinTwins(): Promise<void> {
+  return async function joinTwins(): Promise<boolean> {
     const found = await store.ask(PAGES);
-    if (found.length === 0 && names.twins().length === 0) return;
+    if (found.length === 0 && names.twins().length === 0) return false;
     const joined = new Map(names.twins().map(({ exporter, host }) => [exporter, host]));
     const hosts = new Map((await store.allHosts()).map((host) => [host.hostId, host]));
     const { pages, agents, measuring } = await survey(store, found, found.length === 0 ? [] : [...hosts.values()]);
@@ -97,5 +100,26 @@ export function createTwinJoiner(store: NameStore): () => Promise<void> {
       machines.set(exporter, { host: id, fromMs: await firstSeenOf(store, id) });
     for (const [exporter, machine] of machines)
       await store.write(exporter, { machine: { ...machine, joinedMs: Math.round(clock.now()) } });
+    return parted.length + added.length + differing.size > 0;
+  };
+}
+
+/** A round reads a few series of every machine, so a settled fleet gets few rounds. An exporter that is not joined is listed as a host. */
+export function createTwinJoiner(store: NameStore): () => Promise<void> {
+  const round = createRound(store);
+  /** Whether each machine has had an agent. An agent may be listed before its labels are. */
+  let known = new Map<string, boolean>();
+  let settledAt = 0;
+  let dueAt = 0;
+
+  return async () => {
+    const at = store.clock.monotonic();
+    const machines = [...store.listedHosts()].filter(({ kind, state }) => kind === 'host' && state === 'online');
+    const mayHaveTwins = machines.some(hasAgent) && !machines.every(hasAgent);
+    if (mayHaveTwins && machines.some((one) => known.get(one.hostId) !== hasAgent(one))) settledAt = at + settleMs;
+    known = new Map(machines.map((one) => [one.hostId, hasAgent(one)]));
+    if (at >= settledAt && at < dueAt) return;
+    if (await round()) settledAt = at + settleMs;
+    dueAt = at + settledEveryMs;
   };
 }

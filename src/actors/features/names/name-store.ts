@@ -7,23 +7,26 @@ import { bodyOf, type HostNames, type NameFacts, nameKind } from '../../../core/
 import type { QueryPool } from '../../base/api/query-client.ts';
 import type { DocumentPorts } from '../../cluster/control/document-store.ts';
 import type { Promql } from '../../query/promql/promql.ts';
-import { createFetchHosts } from '../../query/queries/fetch-hosts.ts';
+import { createFetchHosts, type HostAnswer } from '../../query/queries/fetch-hosts.ts';
 
 export interface NamePorts extends DocumentPorts {
   readonly names: HostNames;
   readonly pool: QueryPool;
+  /** The hosts that the alerts have fetched. They cost nothing, but may be old or incomplete, so they only tell when to ask. */
+  readonly listedHosts: () => Iterable<HostAnswer>;
   readonly promql: Pick<Promql, 'query'>;
 }
 
 export type NameStore = ReturnType<typeof createNameStore>;
 
 /** The questions throw VedetteError UNAVAILABLE rather than give a partial answer, which could hide a clone or a writer. */
-export function createNameStore({ names, state, change, caughtUp, clock, pool, promql }: NamePorts) {
+export function createNameStore({ names, state, change, caughtUp, clock, pool, promql, listedHosts }: NamePorts) {
   const fetchHosts = createFetchHosts(pool);
   return {
     names,
     clock,
     caughtUp,
+    listedHosts,
     /** Nothing may be written before this is true. */
     hasFormat: (): boolean => state.features.has('release-0.8'),
 

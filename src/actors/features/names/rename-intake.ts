@@ -60,7 +60,7 @@ export function createRenameIntake(store: NameStore): MonitorService['renameHost
 /** Forgets the renamings of hosts that have returned. Lists leave out former names, and show such a host again by themselves. */
 export async function undoRenames(store: NameStore): Promise<void> {
   const { names } = store;
-  if (!names.all().some(([, { renamed }]) => renamed !== undefined)) return;
+  if (![...store.listedHosts()].some(({ hostId }) => names.of(hostId).renamed !== undefined)) return;
   const versions = new Map(names.all().map(([name]) => [name, names.versionOf(name)]));
   for (const host of await store.allHosts()) {
     const id = host.hostId as HostId;

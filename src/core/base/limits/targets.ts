@@ -49,6 +49,9 @@ export const names = {
   /** How often the leader looks for exporters beside agents, and how many it joins at a time. */
   everyMs: 10_000,
   joinsAtOnce: 200,
+  /** It does so for `settleMs` after a machine has come that may have a twin. Otherwise it looks after `settledEveryMs`. */
+  settleMs: 60_000,
+  settledEveryMs: 5 * 60_000,
   /** How often it looks for local names that are no longer used, and how many it forgets at a time. */
   forgetEveryMs: 5 * 60_000,
   forgetsAtOnce: 2_000,

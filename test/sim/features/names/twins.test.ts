@@ -92,7 +92,7 @@ test('clones and containers stay apart, and an address that passes to another ma
   await scrape(world, { ...others, '10.0.0.1:9100': web, 'web-1:9101': inDocker }, MINUTE);
   const apart = [...Object.keys(others), 'clone', 'web-1'].map((name) => `${name} online`).sort();
   assert.deepEqual(await hosts(), apart);
-  await scrape(world, { ...others, '10.0.0.1:9100': machine('db-1'), 'web-1:9101': inDocker }, 7 * MINUTE);
+  await scrape(world, { ...others, '10.0.0.1:9100': machine('db-1'), 'web-1:9101': inDocker }, 12 * MINUTE);
   assert.deepEqual(await hosts(), ['10.0.0.1:9100 online', ...apart]);
 });
 
@@ -131,6 +131,10 @@ for (const place of ['memory', 'files'])
     }
     assert.deepEqual(await top('max'), ['web-1 0.90', 'db-1:9100 0.50']);
     assert.deepEqual(await top('last'), ['db-1:9100 0.50', 'web-1 0.25']);
+    const { rows, hostsConsidered } = await ask(
+      broker().service.topK(vedette.v1.TopKRequest.create({ ...range, by: 'min', k: 1 }), CALL),
+    );
+    assert.deepEqual([rows?.map(({ hostId }) => hostId), hostsConsidered], [['db-1:9100'], 2]);
     assert.deepEqual(await top('max', ['web-1']), ['web-1 0.90']);
     assert.deepEqual(
       await top('min', ['10.0.0.1:9100']),
