@@ -4,17 +4,22 @@
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../../scenarios/engine/world/create-world.ts';
+import type { WorldOptions } from '../../../scenarios/engine/world/world.ts';
+import { createLocalPool } from '../../../src/actors/base/api/query-client.ts';
 import { reportPresence } from '../../../src/actors/dashboard/presence.ts';
+import { overGaps } from '../../../src/actors/query/queries/over-gaps.ts';
+import { toTimestamp } from '../../../src/actors/query/queries/timestamps.ts';
 import { lossKind, messageHoldKind, OPEN_END } from '../../../src/core/features/upkeep/recovery.ts';
 import { firing, get, promqlAnswer, write } from '../../support/exporters.ts';
+import { hostRows } from '../../support/rows.ts';
 import { switchOffRulesWithoutData } from '../../support/rules-off.ts';
-import { answerOf } from '../../support/scenes.ts';
+import { answerOf, commit } from '../../support/scenes.ts';
 
 const test = suite('upkeep');
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 
-async function watched(brokers = 1) {
+async function watched(brokers = 1, options: Partial<WorldOptions> = {}) {
   const sent: string[] = [];
   const world = createWorld({
     seed: 1,
@@ -22,6 +27,7 @@ async function watched(brokers = 1) {
     shards: 1,
     replicas: 3,
     heartbeatMs: 500,
+    ...options,
     async sendMessage(_, { body }) {
       const { alerts } = JSON.parse(String(body)) as { alerts: { state: string; text: string }[] };
       sent.push(...alerts.map(({ state, text }) => `${state}: ${text}`));
@@ -110,8 +116,8 @@ test('a recording rule goes on over the short loss of a recovery, but not over a
 });
 
 /** A cluster that has just been restored from a backup of an hour ago. */
-async function restored(brokers = 1, toMs = OPEN_END) {
-  const scene = await watched(brokers);
+async function restored(brokers = 1, toMs = OPEN_END, options: Partial<WorldOptions> = {}) {
+  const scene = await watched(brokers, options);
   const { world, first, ask } = scene;
   const body = JSON.stringify({ shards: [0], fromMs: Math.round(world.clock.now() - HOUR), toMs });
   await ask(world.broker(first).documents.change({ documentChanged: { kind: lossKind.name, name: 'gap', body } }));
@@ -147,6 +153,36 @@ test('the gap of a restore ends when the cluster starts, and stays so through re
 test('a gap that a wrong clock has ended years ahead is ended anew', async () => {
   const { isComplete } = await restored(1, Date.parse('2099-01-01'));
   assert.equal([await isComplete('start=-30m'), await isComplete('start=-500ms')], [false, true]);
+});
+
+test('a leader whose clock is behind shortens no loss', async () => {
+  const { world, first, ask, upkeep } = await watched();
+  const now = Math.round(world.clock.now());
+  const losses = [
+    { shards: [0], fromMs: 0, toMs: now + 10_000 * HOUR },
+    { shards: [0], fromMs: now - HOUR, toMs: now + 2 * HOUR },
+  ];
+  for (const loss of losses) {
+    const documentChanged = { kind: lossKind.name, name: `${loss.fromMs}`, body: JSON.stringify(loss) };
+    await ask(world.broker(first).documents.change({ documentChanged }));
+  }
+  await world.advance(11_000);
+  assert.equal(upkeep().losses(), losses);
+});
+
+test('a gap does not hide from rules that older samples are missing', async () => {
+  const { world, first, ask } = await restored(1, OPEN_END, { memoryBytes: 4_000 });
+  const { service } = world.broker(first);
+  const now = Math.round(world.clock.now());
+  // This cluster has no history, so it loses the rows for which its memory has no room.
+  const times = Array.from({ length: 1_000 }, (_, at) => now - 5 * HOUR + at);
+  await commit(world, hostRows('shop', [{ metric: 'queue', labels: {}, unit: '', kind: 'gauge' }], times, times));
+  async function isComplete(hours: number): Promise<boolean> {
+    const request = { metric: 'queue', startTime: toTimestamp(now - hours * HOUR) };
+    const pool = overGaps(createLocalPool(service));
+    return (await ask(pool.call((client, deadlineMs) => client.aggregate(request, { deadlineMs })))).complete;
+  }
+  assert.equal([await isComplete(2), await isComplete(6)], [true, false]);
 });
 
 test('rules whose window reaches into the gap tell of trouble, and of nothing else', async () => {

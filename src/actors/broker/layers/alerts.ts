@@ -78,7 +78,7 @@ export function startAlerts(below: Below) {
     control,
     ...documents,
     inspector,
-    pool: overGaps(poolOfRules(below), upkeep.losses),
+    pool: overGaps(poolOfRules(below)),
     explain: query.explain,
     evaluates,
     tokenHosts,

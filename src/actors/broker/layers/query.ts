@@ -92,7 +92,6 @@ function startAnswers({ base, cluster, storage }: Below, above: Upcalls) {
     warn,
     alerts: () => control.state.alerts,
     memoryBytes: () => guard.rowBytes(control.config['memory.windowBytes'] || broker.memoryBytes),
-    losses,
   });
   stops.add(promql.stepCache);
   const prometheus = createPrometheusApi(promql, clock, above.alerts);

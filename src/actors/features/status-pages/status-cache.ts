@@ -90,11 +90,7 @@ export function createStatusCache(ports: StatusPorts): StatusCache {
   });
 
   // A gap shows as a time without results. Visitors need no notice about it for months.
-  const pool = overGaps(ports.pool, async () => {
-    const call = { method: 'GET', body: undefined } as const;
-    const reply = await ports.ask('GET /api/v1/upkeep', '/api/v1/upkeep', call).catch(() => null);
-    return (reply?.body as Partial<Json<'Upkeep'>> | undefined)?.losses ?? [];
-  });
+  const pool = overGaps(ports.pool);
 
   const history = createRefresh('the history of the status pages', ports, async () => {
     for (const [name, createdMs] of listed) {

@@ -1,10 +1,12 @@
 // Gives each loss its end. `vedette restore` cannot know when the new cluster will start, so it notes a loss with an open end (holdings.ts).
-// The leader of the control group records every loss that reaches into the future as ending now. So the first leader ends that of a
-// restore, and an end from a clock that was far ahead is corrected with that clock.
+// The first leader of the control group ends it.
+//
+// Invariant: a recorded end stays, because the leader's clock may be the wrong one, and lost time would then count as complete. The only
+// exception is a gap that ends over a year ahead of a clock that is not before its start.
 import type { Observable } from 'rxjs';
 import { describeError } from '../../../core/base/errors.ts';
-import { isAheadOf } from '../../../core/base/trusted-time.ts';
-import { type Losses, lossKind } from '../../../core/features/upkeep/recovery.ts';
+import { DAY_MS } from '../../../core/base/text/units.ts';
+import { isGap, type Losses, lossKind } from '../../../core/features/upkeep/recovery.ts';
 import { consume } from '../../../streams/channel.ts';
 import { createProblemLog, LASTING_MS } from '../../../streams/problem-log.ts';
 import { timeRange } from '../../../streams/time/clock.ts';
@@ -18,6 +20,7 @@ export interface LossEndPorts extends DocumentPorts {
 }
 
 const TRY_EVERY_MS = 5_000;
+const YEAR_MS = 365 * DAY_MS;
 
 export function endLosses(ports: LossEndPorts, losses: () => Losses): { stop(): void } {
   const { clock } = ports;
@@ -30,7 +33,7 @@ export function endLosses(ports: LossEndPorts, losses: () => Losses): { stop(): 
     for (const [name, loss] of Object.entries(losses())) {
       const toMs = Math.ceil(timeRange(clock).latestMs);
       // A clock that is before the backup cannot tell how long the loss was.
-      if (!isAheadOf(loss.toMs, toMs) || clock.now() < loss.fromMs) continue;
+      if (!isGap(loss) || clock.now() < loss.fromMs || loss.toMs - toMs <= YEAR_MS) continue;
       hasTried = true;
       void store
         .write(name, { ...loss, toMs }, store.versionOf(name))

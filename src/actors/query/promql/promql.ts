@@ -17,7 +17,6 @@ import { type Evaluation, evaluate, type QueryValue, type SelectedSeries } from 
 import { createQueryParser } from '../../../core/data/promql/parsed-queries.ts';
 import { sortedByLabels } from '../../../core/data/promql/samples.ts';
 import { type Selection, spanOf } from '../../../core/data/promql/select.ts';
-import type { Loss } from '../../../core/features/upkeep/recovery.ts';
 import { estimatesIn, isMissingData, type Warning } from '../../../core/data/promql/warnings.ts';
 import { durationText } from '../../../core/base/text/units.ts';
 import type { Work } from '../../../core/base/work.ts';
@@ -28,7 +27,6 @@ import type { Directory } from '../../cluster/shard/directory.ts';
 import { createGathering, type Gathered } from '../queries/gather.ts';
 import { missingRows } from '../queries/check-request.ts';
 import { missingReason } from '../queries/list-hosts.ts';
-import { isAboutGap } from '../queries/over-gaps.ts';
 import type { ReachShard } from '../queries/reach-shard.ts';
 import type { Reader } from '../reader/reader.ts';
 import { maySelectAlerts, selectAlerts } from './alert-series.ts';
@@ -157,7 +155,6 @@ export interface PromqlPorts extends StepCachePorts, Pick<ReadShardsPorts, 'name
   readonly reader: Reader;
   readonly warn: (message: string) => void;
   readonly alerts: () => Pick<AlertLog, 'active' | 'past'>;
-  readonly losses?: () => readonly Loss[];
 }
 
 /** Alerts and recorded samples cannot carry a warning, so the log has it, once for each query. */
@@ -233,12 +230,10 @@ export function createPromql(ports: PromqlPorts): Promql {
         continue;
       }
       const [found, hints] = await Promise.all([
-        select({ ...next.value, mayReuse }, signal, warnings),
+        select({ ...next.value, mayReuse, overGaps: isRule }, signal, warnings),
         isRule ? [] : derivedHint(next.value, (derived) => select(derived, signal, warnings)),
       ]);
-      const { fromMs } = spanOf(next.value);
-      const counts = ({ message }: Warning) => !isRule || !isAboutGap(message, fromMs, ports.losses?.() ?? []);
-      warnings.push(...found.warnings.filter(counts), ...hints);
+      warnings.push(...found.warnings, ...hints);
       series = found.value;
       if (maySelectAlerts(next.value))
         series = series.concat(

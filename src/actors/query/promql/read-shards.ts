@@ -28,7 +28,7 @@ import type { Work } from '../../../core/base/work.ts';
 import type { Clock } from '../../../streams/time/clock.ts';
 import { createPace, runPaced } from '../../../streams/run-work.ts';
 import type { HostSamples, HostSeries, HostWindows, ReadableShard, Reader } from '../reader/reader.ts';
-import type { SampleSet, SeriesSet, SummarizedSamples } from '../reader/reader.ts';
+import { readerFor, type SampleSet, type SeriesSet, type SummarizedSamples } from '../reader/reader.ts';
 import { addHostSeries, type HostSeriesRequest, matchesEither } from './host-series.ts';
 import { readLabelList } from './label-lists.ts';
 import { isLabelList } from './list-selections.ts';
@@ -55,7 +55,7 @@ const EVICTION_MARGIN_MS = 1_000;
 export interface ReadShardsPorts {
   readonly clock: Clock;
   readonly reader: Reader;
-  readonly names?: HostNames;
+  readonly names?: HostNames | undefined;
 }
 
 export interface ShardsResult extends FoundSeries {
@@ -73,9 +73,11 @@ export type ReadShards = (
 ) => Promise<ShardsResult>;
 
 export function createReadShards(ports: ReadShardsPorts): ReadShards {
-  const read = createReadOnce(ports);
-  return (shards, selection, signal) =>
-    ports.reader.despiteEviction(shards, rangeOf(selection), () => read(shards, selection, signal));
+  return (shards, selection, signal) => {
+    const reader = readerFor(ports.reader, selection);
+    const read = createReadOnce({ clock: ports.clock, names: ports.names, reader });
+    return reader.despiteEviction(shards, rangeOf(selection), () => read(shards, selection, signal));
+  };
 }
 
 function createReadOnce({ clock, reader, names }: ReadShardsPorts): ReadShards {

@@ -26,7 +26,11 @@ export function parseAggregate(request: vedette.v1.AggregateRequest, now: Millis
   const fn = parseFunction(request.function || 'avg', 'function');
   const stepMs = request.stepMs === 0 ? null : request.stepMs;
   const parsed = { fn, ...parseCommon(request, now), by: request.groupBy, stepMs, top: null };
-  const hints = { ...screenFrom(request.screen), ...(request.onlyNames && { onlyNames: true }) };
+  const hints = {
+    ...screenFrom(request.screen),
+    ...(request.onlyNames && { onlyNames: true }),
+    ...(request.overGaps && { overGaps: true }),
+  };
   return checked({ ...parsed, ...hints }, { step: 'step_ms', by: 'group_by' });
 }
 

@@ -18,7 +18,7 @@ import { createPace, runWork, withDeadline } from '../../../streams/run-work.ts'
 import type { Directory } from '../../cluster/shard/directory.ts';
 import type { MonitorService } from '../../base/api/monitor-service.ts';
 import { isEventual } from './check-request.ts';
-import type { Reader } from '../reader/reader.ts';
+import { type Reader, readerFor } from '../reader/reader.ts';
 import type { ReachShard } from './reach-shard.ts';
 import { aggregateResponse, type Gaps, parseAggregate, parseTopK, topKResponse } from './aggregate-messages.ts';
 import { createGathering } from './gather.ts';
@@ -43,7 +43,8 @@ export function createAggregates(ports: AggregatesPorts): Aggregates {
     timeoutFactor: 1,
     hostsOf: ({ hosts }) => hosts,
     startOf: ({ startMs }) => startMs,
-    read: (shards, request, signal) => ports.reader.reduce(shards, request, createPace(clock, signal)),
+    read: (shards, request, signal) =>
+      readerFor(ports.reader, request).reduce(shards, request, createPace(clock, signal)),
     ask: async (client, partRequest, options) =>
       runWork(
         decodePart(partRequest.request, await client.reduce(encodeRequest(partRequest), options)),

@@ -32,9 +32,3 @@ export function isEventual(consistency: vedette.v1.Consistency): boolean {
 /** The reason why an answer is incomplete. */
 export const missingRows = (throughMs: Millis): string =>
   `some rows up to ${new Date(throughMs).toISOString()} are not available`;
-
-/** The time in such a reason. Null for any other, and for several. */
-export function missingThroughIn(reason: string): Millis | null {
-  const time = /^some rows up to (\S+) are not available$/.exec(reason)?.[1];
-  return time === undefined ? null : Date.parse(time);
-}

@@ -113,8 +113,13 @@ export interface ReadFigures {
   memorySamples: number;
 }
 
+export const readerFor = (reader: Reader, request: { readonly overGaps?: boolean }): Reader =>
+  request.overGaps === true ? (reader.overGaps ?? reader) : reader;
+
 export interface Reader {
   readonly figures: Readonly<ReadFigures>;
+  /** The same reader, but it does not report the gaps of restores and recoveries as missing (with-losses.ts). */
+  readonly overGaps?: Reader;
   /** The first rows of a host in a range. @throws VedetteError RESOURCE_EXHAUSTED if too many queries wait for files. */
   rows(shard: Shard, query: RowQuery, pace?: Pace): Promise<WindowRead>;
   /** The rows that a host has sent for a range, with their own schemas, oldest first. Null if some have left memory. Read them at once. */

@@ -1,11 +1,16 @@
 // Adds the losses of restores and recoveries to every result of a reader. A shard that was restored empty does not know of them itself.
 import type { Millis } from '../../../core/base/ids.ts';
-import { type Loss, lostThrough } from '../../../core/features/upkeep/recovery.ts';
+import { isGap, type Loss, lostThrough } from '../../../core/features/upkeep/recovery.ts';
 import { later } from './find-series.ts';
 import { withMissing } from './gone-targets.ts';
 import type { ReadableShard, Reader, TimeRange } from './reader.ts';
 
-export function withLosses(reader: Reader, losses: () => readonly Loss[]): Reader {
+export const withLosses = (reader: Reader, losses: () => readonly Loss[]): Reader => ({
+  ...reporting(reader, losses),
+  overGaps: reporting(reader, () => losses().filter((loss) => !isGap(loss))),
+});
+
+function reporting(reader: Reader, losses: () => readonly Loss[]): Reader {
   const lostIn = (shards: readonly ReadableShard[], range: TimeRange) => lostThrough(losses(), shards, range);
   /** A shard that has lost its hosts cannot say that one never existed. */
   const hostsLost = ({ id }: ReadableShard) =>

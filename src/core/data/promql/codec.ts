@@ -42,6 +42,7 @@ export function encodeSelection({ request, shards, readFrom }: PartRequest<Selec
     shards: [...shards],
     readFrom: READ_FROM.indexOf(readFrom),
     ...(mayReuse && { mayReuse }),
+    ...(request.overGaps === true && { overGaps: true }),
     ...(grouping?.k !== undefined && { k: grouping.k }),
     ...(grouping === undefined
       ? {}
@@ -74,6 +75,7 @@ export function decodeSelection(bytes: Uint8Array): PartRequest<Selection> {
       steps: { startMs, stepMs, count: steps },
       ...(grouping && { grouping }),
       ...(message.mayReuse && { mayReuse: true }),
+      ...(message.overGaps && { overGaps: true }),
     },
     shards,
     readFrom: READ_FROM[readFrom] ?? 'confirmed',

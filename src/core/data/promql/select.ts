@@ -33,6 +33,8 @@ export interface Selection {
   readonly grouping?: Grouping | undefined;
   /** True if a broker may answer with steps that it has kept from an earlier selection. */
   readonly mayReuse?: boolean;
+  /** As in `ReduceRequest`. */
+  readonly overGaps?: boolean;
 }
 
 /** True if a selection needs only the newest sample of each step. */
