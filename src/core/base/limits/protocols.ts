@@ -90,7 +90,7 @@ export const deltas = {
   /** A server remembers this many requests that have failed, and looks for them for this time after a failure. */
   failedRequestsMax: 10_000,
   failedRequestMs: 60 * 60_000,
-  /** The metrics of jobs that a shard knows to come as deltas. The oldest is forgotten, until its next delta. */
+  /** The counters of jobs that a shard knows to come by OTLP. The oldest is forgotten, until its next delta or new series. */
   metricsMax: 50_000,
   /** The work for one entry, in samples. */
   samplesAtOnce: 50_000,
@@ -104,9 +104,11 @@ export const senders = {
   briefMs: 20,
   /** The attributes that become further labels of resources with the same name. A hash stands for the rest. */
   labelBytesMax: 400,
-  /** The leader remembers so many names of resources, so many metrics with brief counts, and so many earlier senders of one series. */
+  /** The leader remembers so many names of resources, and so many metrics with brief counts. */
   namesMax: 50_000,
+  /** It remembers so many earlier senders of one series, and of all series of its shard together. */
   formerMax: 256,
+  allFormerMax: 100_000,
   /** Above this share of a limit on series, each new run of a program ends the series of its earlier runs, but at most so many at once. */
   crowdedShare: 0.75,
   endedAtOnce: 4_096,

@@ -1,6 +1,6 @@
-// Reads records of samples (`SampleRecord` in frame.ts).
-import type { SampleRecord } from '../model/frame.ts';
-import type { Millis } from '../../base/ids.ts';
+// Makes and reads records of samples (`SampleRecord` in frame.ts).
+import type { SampleRecord, Schema } from '../model/frame.ts';
+import type { HostId, Millis } from '../../base/ids.ts';
 
 /**
  * The value that ends a series. Prometheus uses a NaN with special bits, but JavaScript may change the bits of a NaN whenever it copies one.
@@ -9,7 +9,7 @@ import type { Millis } from '../../base/ids.ts';
 export const STALE = -1.7976931348e308;
 
 /**
- * The value of a counter at the moment at which it began to count. Every computation takes it for 0, but PromQL does not extrapolate from it.
+ * The value of a counter at the moment at which it began to count. Every computation takes it for 0, but in a counter of OTLP it ends an idle time.
  * Stored data depends on it.
  */
 export const COUNT_START = -0;
@@ -21,6 +21,24 @@ export const isMeasured = (value: number): boolean => !Number.isNaN(value) && va
 
 export const timeAt = ({ times }: SampleRecord, sample: number): Millis =>
   times[times.length === 1 ? 0 : sample] ?? Number.NaN;
+
+/** @param samples in any order, which it changes. @param columnOf the position of a sample's series in the schema. */
+export function recordOfSamples<Series>(
+  host: HostId,
+  schema: Schema,
+  samples: (readonly [series: Series, timeMs: Millis, value: number])[],
+  columnOf: (series: Series) => number | undefined,
+): SampleRecord {
+  samples.sort((a, b) => a[1] - b[1]);
+  const hasOneTime = samples[0]?.[1] === samples.at(-1)?.[1];
+  return {
+    host,
+    schema,
+    times: Float64Array.from(hasOneTime ? samples.slice(0, 1) : samples, ([, timeMs]) => timeMs),
+    columns: Uint16Array.from(samples, ([series]) => columnOf(series) ?? 0),
+    values: Float64Array.from(samples, ([, , value]) => value),
+  };
+}
 
 /** The record with only the samples at these ascending positions; null if there are none. */
 export function selectSamples(record: SampleRecord, kept: readonly number[]): SampleRecord | null {

@@ -15,7 +15,7 @@ import type { SampleRecord, SeriesDefinition } from '../../../../core/data/model
 import type { Labels } from '../../../../core/data/model/labels.ts';
 import { identityOf } from '../../../../core/data/prometheus/selector.ts';
 import type { Sent } from '../../../../core/data/protocols/otlp-sender.ts';
-import { COUNT_START, timeAt } from '../../../../core/data/series/sample-record.ts';
+import { COUNT_START, recordOfSamples, timeAt } from '../../../../core/data/series/sample-record.ts';
 import type { StoredSeries } from '../series/series-store.ts';
 import { withLabels } from './resource-names.ts';
 import type { Point } from './series-holders.ts';
@@ -67,16 +67,8 @@ export function recordOf(host: HostId, samples: readonly Sample[], intern: Inter
   const definitions: SeriesDefinition[] = [];
   const columns = new Map<string, number>();
   const columnOf = (one: SeriesDefinition) => cached(columns, identityOf(one), () => definitions.push(one) - 1);
-  const all = samples.map(([definition, timeMs, value]) => ({ column: columnOf(definition), timeMs, value }));
-  all.sort((a, b) => a.timeMs - b.timeMs);
-  const hasOneTime = all[0]?.timeMs === all.at(-1)?.timeMs;
-  return {
-    host,
-    schema: intern(definitions),
-    times: Float64Array.from(hasOneTime ? all.slice(0, 1) : all, ({ timeMs }) => timeMs),
-    columns: Uint16Array.from(all, ({ column }) => column),
-    values: Float64Array.from(all, ({ value }) => value),
-  };
+  const all = samples.map(([definition, timeMs, value]) => [columnOf(definition), timeMs, value] as const);
+  return recordOfSamples(host, intern(definitions), all, (column) => column);
 }
 
 export class AddedSamples {

@@ -13,6 +13,7 @@
 import { hash32 } from '../../../../core/base/hash.ts';
 import type { HostId, Millis } from '../../../../core/base/ids.ts';
 import { instanceName } from '../../../../core/base/instances.ts';
+import { limits } from '../../../../core/base/limits.ts';
 import { COUNT_PART, partOf, withoutPart } from '../../../../core/data/histograms/parts.ts';
 import type { SampleRecord, SeriesDefinition } from '../../../../core/data/model/frame.ts';
 import type { Labels } from '../../../../core/data/model/labels.ts';
@@ -178,8 +179,9 @@ export class Senders {
       const isObserved = atStart !== undefined && !isCountStart(atStart);
       return { labels: ofOwn, zeroMs: isObserved ? undefined : this.#starts.ofNewSeries(host, point) };
     }
-    // The start of a gauge may change with each sample, so only a run that returns is surely another sender.
-    if (holder !== undefined && point.start > 0 && timeMs >= newestMs) this.#warn(home, 'has start times that overlap');
+    // The senders of a gauge are kept apart once one returns with its start. One that starts anew at each of its reports never does.
+    if (timeMs >= newestMs && this.#holders.hasFormerEnd(home, startMs, limits.senders.briefMs))
+      this.#warn(home, 'has start times that overlap');
     return { labels };
   }
 

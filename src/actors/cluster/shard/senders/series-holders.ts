@@ -5,6 +5,7 @@
 //
 // Nothing here is replicated. A new leader finds the runs of a counter by these zeros. Without a zero, it gives the series to the first run
 // whose value continues it.
+import { BoundedMap } from '../../../../core/base/bounded-map.ts';
 import type { Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
 import { firstAtLeast } from '../../../../core/data/history/series-runs.ts';
@@ -28,8 +29,6 @@ export interface Point extends Run {
 export interface Holder extends Run {
   timeMs: Millis;
   value: number;
-  /** The time of the last sample of each run that it has displaced, by `runKey`. */
-  readonly former: Map<string, Millis> | null;
 }
 
 /** As `SampleFilter.historyOf`. A new leader calls it for every counter, so it must not make an object for each sample. */
@@ -41,6 +40,8 @@ export const isSameRun = (a: Run, b: Run): boolean => a.start === b.start && a.p
 
 export class SeriesHolders {
   readonly #holders = new WeakMap<StoredSeries, Holder>();
+  /** For each series, the time of the last sample of each run that another has displaced, by `runKey`. */
+  readonly #former = new BoundedMap<StoredSeries, Map<string, Millis>>(limits.senders.allFormerMax, ({ size }) => size);
   readonly #historyOf: ReadHistory;
 
   constructor(historyOf: ReadHistory) {
@@ -55,20 +56,26 @@ export class SeriesHolders {
   note(series: StoredSeries, point: Point): void {
     const { process, start, timeMs, value } = point;
     const before = this.#holders.get(series);
-    let former = before?.former ?? null;
-    if (before !== undefined && !isSameRun(before, point)) {
-      // Runs that follow each other have most likely ended, and there may be one for each sample.
-      if (former === null || start >= before.timeMs || former.size >= limits.senders.formerMax) former = new Map();
-      former.set(runKey(before), before.timeMs);
-    }
-    this.#holders.set(series, { process, start, timeMs, value, former });
+    this.#holders.set(series, { process, start, timeMs, value });
+    if (before === undefined || isSameRun(before, point)) return;
+    const former = this.#former.get(series) ?? new BoundedMap<string, Millis>(limits.senders.formerMax);
+    // Its size must not change while it counts toward the limit.
+    this.#former.delete(series);
+    // Runs that follow each other have most likely ended, and there may be one for each sample.
+    if (start >= before.timeMs) former.clear();
+    this.#former.set(series, former.set(runKey(before), before.timeMs));
+  }
+
+  /** True if a displaced run has had its last sample at this time. */
+  hasFormerEnd(series: StoredSeries, timeMs: Millis, slackMs = 0): boolean {
+    return [...(this.#former.get(series)?.values() ?? [])].some((lastMs) => Math.abs(lastMs - timeMs) <= slackMs);
   }
 
   /** The time of the last sample that this point's run has in the series; null if it has none, as far as anybody can tell. */
   lastOf(series: StoredSeries, point: Point, isCounter: boolean): Millis | null {
     const holder = this.#holders.get(series);
     if (holder !== undefined && isSameRun(holder, point)) return holder.timeMs;
-    const known = holder?.former?.get(runKey(point));
+    const known = this.#former.get(series)?.get(runKey(point));
     if (known !== undefined || !isCounter) return known ?? null;
     const { times, values } = this.#historyOf(series);
     const startMs = Math.round(point.start);
@@ -82,7 +89,7 @@ export class SeriesHolders {
     while (end < values.length && !isCountStart(values[end])) end++;
     const lastMs = times[end - 1] ?? 0;
     const isLastRun = end === values.length;
-    if (holder !== undefined && (isLastRun || [...(holder.former?.values() ?? [])].includes(lastMs))) return null;
+    if (holder !== undefined && (isLastRun || this.hasFormerEnd(series, lastMs))) return null;
     if (isCountStart(values[first])) return lastMs;
     // Without a zero of its own, only its value can show that these are the samples of another run.
     const run = { times: times.subarray(first, end), values: values.subarray(first, end) };

@@ -13,6 +13,7 @@ import { limits } from '../../../../core/base/limits.ts';
 import type { SampleRecord } from '../../../../core/data/model/frame.ts';
 import { seriesBytes } from '../../../../core/data/model/series-codec.ts';
 import type { Delta } from '../../../../core/data/protocols/otlp-deltas.ts';
+import { recordOfSamples } from '../../../../core/data/series/sample-record.ts';
 import type { Feature } from '../../../../core/features/control/features.ts';
 import type { RefusedSamples } from '../row-proposal.ts';
 import { sampleRecordBytes } from '../rows-codec.ts';
@@ -170,15 +171,8 @@ export class DeltaTotals {
     const inactive = columns.filter(({ recent }) => recent.stored?.isActive !== true).length;
     const reached = limitOfMore(store.useOf(host), inactive, seriesLimits);
     if (reached !== null) return { samples: 1, message: limitText(reached, seriesLimits, host, this.#ports.self) };
-    samples.sort((a, b) => a[1] - b[1]);
-    const hasOneTime = samples[0]?.[1] === samples.at(-1)?.[1];
-    const record = {
-      host,
-      schema: this.#ports.intern(columns.map(({ definition }) => definition)),
-      times: Float64Array.from(hasOneTime ? samples.slice(0, 1) : samples, ([, time]) => time),
-      columns: Uint16Array.from(samples, ([column]) => positions.get(column) ?? 0),
-      values: Float64Array.from(samples, ([, , value]) => value),
-    };
+    const schema = this.#ports.intern(columns.map(({ definition }) => definition));
+    const record = recordOfSamples(host, schema, samples, (column) => positions.get(column));
     if (sampleRecordBytes(record) + seriesBytes(record.schema.series) > recordBytesMax) return null;
     const seriesAt = store.bind(host, record.schema);
     for (const [column, time] of samples) store.noteProposed(seriesAt(positions.get(column) ?? 0), time);
