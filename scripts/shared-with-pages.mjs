@@ -42,6 +42,7 @@ export const SHARED_WITH_PAGES = [
   'src/core/data/model/labels.ts',
   'src/core/data/model/names.ts',
   'src/core/data/model/program.ts',
+  'src/core/data/model/quiet-targets.ts',
   'src/core/data/prometheus/across.ts',
   'src/core/data/prometheus/names.ts',
   'src/core/data/promql/warnings.ts',

@@ -5,6 +5,7 @@ import { hasCode, invalidArgument } from '../../core/base/errors.ts';
 import { parseHostName } from '../../core/base/ids.ts';
 import { instanceName } from '../../core/base/instances.ts';
 import type { HostService } from '../../core/data/model/host-service.ts';
+import { shownState } from '../../core/data/model/quiet-targets.ts';
 import { ageText } from '../../core/base/text/units.ts';
 import { askCluster, brokersFlag } from '../common/ask-cluster.ts';
 import { adminClientOf, credentialFlags } from '../common/connect.ts';
@@ -73,9 +74,12 @@ function textOf({ hosts, complete, reason }: HostsAnswer, now: number): string {
   const hasTargets = hosts.some(({ kind }) => kind === 'target');
   const hasServices = hosts.some(({ services }) => services.length > 0);
   const hasAgents = hosts.some(({ agentVersion }) => agentVersion !== undefined);
-  const rows = hosts.map(({ hostId, kind, state, current, lastSeen, shard, owner, services, agentVersion }) => {
+  const rows = hosts.map((host) => {
+    const { hostId, kind, current, lastSeen, shard, owner, services, agentVersion } = host;
+    const state = shownState(host);
     const seen = `${ageText(now - lastSeen)} ago`;
-    const style = !current ? 'dim' : state === 'online' ? 'green' : state === 'offline' ? 'red' : 'yellow';
+    const style =
+      !current || state === 'quiet' ? 'dim' : state === 'online' ? 'green' : state === 'offline' ? 'red' : 'yellow';
     const name = instanceName(hostId);
     return [
       cell(name === hostId ? hostId : `${hostId} (${name})`),

@@ -111,7 +111,7 @@ test('the failing and then silent jobs of a node that leaves raise nothing, unli
   const { alerts } = cluster.broker(door(cluster, 0)).alerts.list();
   assert.deepEqual(alerts.map(({ text }) => text).sort(), [
     'A scrape of 10.0.2.1:80 fails (job web)',
-    'No samples arrive from the scrape job web',
+    'No samples arrive from the job web',
   ]);
 });
 

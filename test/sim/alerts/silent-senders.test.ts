@@ -123,7 +123,7 @@ test('the loss of a machine, of a Prometheus and of a service is told, also afte
   crash();
   await start();
   assert.equal(await news(8 * MINUTE), ['host-offline db-1 firing', 'job-silent job=mail firing']);
-  assert.match(JSON.stringify(alerts().list()), /scrape jobs mail, queue, shop(,| and) web/);
+  assert.match(JSON.stringify(alerts().list()), /the jobs mail, queue, shop(,| and) web/);
 });
 
 test.run();

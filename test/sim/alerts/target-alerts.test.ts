@@ -244,17 +244,17 @@ test('when Prometheus dies, one alert names its jobs; it outlasts a restart, and
   add('api:80', { job: 'api' });
   await news();
   targets.clear();
-  assert.equal(await news(7 * MINUTE), ['ops: No samples arrive from the scrape jobs api, node']);
+  assert.equal(await news(7 * MINUTE), ['ops: No samples arrive from the jobs api, node']);
   await restart();
   for (const machine of machines) targets.add(machine);
   assert.equal(await news(), []);
   const active = alerts().list().alerts;
   assert.equal(
     active.map(({ rule, text }) => `${rule}: ${text}`),
-    ['job-silent: No samples arrive from the scrape job api'],
+    ['job-silent: No samples arrive from the job api'],
   );
   await ask(alerts().end(active[0]?.id ?? ''));
-  assert.match((await news()).join('|'), /^ops: over: No samples arrive from the scrape job api[^|]*$/);
+  assert.match((await news()).join('|'), /^ops: over: No samples arrive from the job api[^|]*$/);
   assert.equal(alerts().list().alerts, []);
   assert.equal(
     messages.map((message) => message.alerts[0]?.labels),
@@ -272,12 +272,12 @@ test('when one of two senders of a job dies, one alert names it, and it hides no
   ];
   await news(2 * MINUTE);
   for (const target of lost) targets.delete(target);
-  assert.equal(await news(7 * MINUTE), ['ops: No samples arrive from the scrape jobs api, node (prometheus=eu)']);
+  assert.equal(await news(7 * MINUTE), ['ops: No samples arrive from the jobs api, node (prometheus=eu)']);
   assert.equal(messages[0]?.alerts[0]?.labels, { job: 'api,node', prometheus: 'eu' });
   other.page['up'] = 0;
   assert.equal(await news(), ['ops: n3 is offline, or its exporters are down: all its scrapes fail']);
   for (const target of lost) targets.add(target);
-  assert.match((await news()).join('|'), /^ops: over: No samples arrive from the scrape job[^|]*$/);
+  assert.match((await news()).join('|'), /^ops: over: No samples arrive from the job[^|]*$/);
 });
 
 test('a replica of Prometheus that dies is named, but not one that returns under a new name', async () => {
@@ -289,7 +289,7 @@ test('a replica of Prometheus that dies is named, but not one that returns under
   scraped('shop', 'pod-2');
   await news(30_000);
   for (const target of [dead, renamed]) targets.delete(target);
-  assert.equal(await news(7 * MINUTE), ['ops: No samples arrive from the scrape job api (replica=a)']);
+  assert.equal(await news(7 * MINUTE), ['ops: No samples arrive from the job api (replica=a)']);
 });
 
 test("a user's rule on vedette.host.offline fires for targets, and replaces target-down", async () => {

@@ -1,5 +1,6 @@
 // The state of a host: a mark, and a text if something is wrong.
 import { Show } from 'solid-js';
+import { shownState } from '../../../src/core/data/model/quiet-targets.ts';
 import { type Answer, lastValue } from '../answers/answer.ts';
 import { hostPath, link } from '../frame/address.ts';
 import { alertsOf, isUrgent } from '../store/alerts.ts';
@@ -10,20 +11,22 @@ import { linkState, serverNow } from '../stream/connection.ts';
 import { duration } from './format.ts';
 import { browserNow } from './now.ts';
 
+type WithState = Pick<Host, 'state' | 'current' | 'kind' | 'jobs'>;
+
 /** The state of the host; 'unknown' if it may be outdated, because its shard, the brokers or the dashboard cannot respond. */
-export const stateOf = ({ state, current }: Pick<Host, 'state' | 'current'>): string =>
-  !current || isClusterUnavailable() || linkState() === 'lost' ? 'unknown' : state;
+export const stateOf = (host: WithState): string =>
+  !host.current || isClusterUnavailable() || linkState() === 'lost' ? 'unknown' : shownState(host);
 
 const FRESH = new Set(['online', 'suspect']);
 /** If a host's state is unknown, the text calls its values "last known" once its newest row is this old. */
 const FRESH_ROW_MS = 15_000;
 
 /** True if the values of the host may be outdated. */
-export const isOld = (host: Pick<Host, 'state' | 'current'>): boolean => !FRESH.has(stateOf(host));
+export const isOld = (host: WithState): boolean => !FRESH.has(stateOf(host));
 
 /** Describes what is wrong with the host; '' if nothing is. */
 export function stateText(
-  host: Pick<Host, 'state' | 'current' | 'lastSeen' | 'stateSince' | 'kind' | 'sameAs'>,
+  host: WithState & Pick<Host, 'lastSeen' | 'stateSince' | 'sameAs'>,
   newestRowMs: number,
 ): string {
   browserNow();
@@ -37,6 +40,8 @@ export function stateText(
       return newestRowMs === 0 ? 'no rows' : `no rows for ${duration(serverNow() - newestRowMs)}`;
     case 'offline':
       return `offline ${duration(serverNow() - (host.stateSince ?? host.lastSeen))}`;
+    case 'quiet':
+      return 'ended or idle';
     case 'unseen':
       return host.kind === 'target' ? 'not seen alive yet' : 'no heartbeat yet';
     case 'removed':

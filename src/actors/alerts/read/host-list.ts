@@ -60,10 +60,6 @@ function withDeletedMachine(host: HostAnswer, names: HostNames): HostAnswer {
   return { ...host, jobs: host.jobs.map((job) => (hasEnded(job) ? { ...job, state: 'ended' } : job)) };
 }
 
-/** True for a target of OTLP whose silence is no outage. */
-export const mayBeSilent = ({ kind, jobs }: HostAnswer): boolean =>
-  kind === 'target' && jobs.length > 0 && jobs.every(({ mayEnd }) => mayEnd === true);
-
 export function createHostList(ports: ListPorts, names = NO_NAMES): HostList {
   const fetchHosts = createFetchHosts(ports.pool);
   const report = createProblemLog('listing the hosts for alerts', ports, LASTING_MS);

@@ -140,7 +140,7 @@ export function silentReading(jobs: Jobs, { rule, alerts, isWanted, isComplete, 
     const isLeft = (name: string) => keys.some((key) => key === name || key.startsWith(`${name} (`));
     const job = splitValues(first['job']).filter(isLeft).join(SEPARATOR);
     values.set(subject, Number(keys.length > 0));
-    reasons.set(subject, `scrape ${keys.length === 1 ? 'job' : 'jobs'} ${shortList(keys, NAMED_MAX)}`);
+    reasons.set(subject, `${keys.length === 1 ? 'job' : 'jobs'} ${shortList(keys, NAMED_MAX)}`);
     labels.set(subject, { ...first, job, [SENT_JOBS]: keys.join(SEPARATOR) });
   }
   /** The time up to which the silence of a job has been reported. A person may have ended its alert. */

@@ -16,7 +16,8 @@ import { matchHosts } from '../../../core/data/model/own-hosts.ts';
 import { serviceNamed, SERVICES } from '../../../core/host/services/catalog.ts';
 import type { HostAnswer } from '../../query/queries/fetch-hosts.ts';
 import type { AlertContext } from '../context.ts';
-import { type HostList, mayBeSilent } from './host-list.ts';
+import { mayBeSilent } from '../../../core/data/model/quiet-targets.ts';
+import type { HostList } from './host-list.ts';
 import { goingOn, hasAgent, isReporting, type Jobs, jobsOf, silentReading } from './silent-jobs.ts';
 import type { Reading } from './reading.ts';
 

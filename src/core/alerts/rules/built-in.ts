@@ -91,10 +91,10 @@ const RULES: Entries = {
   'job-silent': {
     severity: 'critical',
     ...isTrue(JOB_SILENT_METRIC),
-    words: 'A scrape job has stopped reporting',
+    words: 'A scrape job or a service has stopped reporting',
     message: 'No samples arrive from the {reason}',
     resolved: 'Samples arrive again',
-    why: 'The sender, such as Prometheus, is down or cut off, so no other alert about these scrape jobs can fire. If a job is gone on purpose, end this alert.',
+    why: 'The sender, such as Prometheus or a service with OTLP, is down or cut off, so no other alert about these jobs can fire. If a job is gone on purpose, end this alert.',
   },
   ...sharing({ rests: true }, HOST_RULES),
   ...sharing(OF_THING, { ...OF_CONTAINERS, ...OF_UNITS, ...OF_PROGRAMS, ...OF_SCRIPTS, ...OF_DISKS }),

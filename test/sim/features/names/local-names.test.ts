@@ -129,7 +129,7 @@ test('a job that outlives the deleted agent of its machine is still watched', as
   }
   news();
   await advance(6 * MINUTE);
-  assert.deepEqual(news(), ['No samples arrive from the scrape job mail']);
+  assert.deepEqual(news(), ['No samples arrive from the job mail']);
 });
 
 test('a host that is called localhost does not write the series of another', async () => {

@@ -10,7 +10,7 @@ const STATES: Readonly<Record<string, string>> = {
   'vedette.host.offline': 'a host or a target is offline',
   'vedette.machine.offline': 'a host is offline',
   'vedette.target.down': 'a scrape fails',
-  'vedette.job.silent': 'a whole scrape job has fallen silent',
+  'vedette.job.silent': 'a whole scrape job or service has fallen silent',
   'vedette.host.rejected': 'the brokers reject rows of a host',
   'vedette.broker.down': 'a broker does not answer',
   'vedette.broker.clock_in_doubt': 'a broker doubts its clock',

@@ -60,7 +60,11 @@ export function HostHead(props: { host: ShownHost }) {
               </Index>
               <div class="controls">
                 <HostSilence hostId={id} labels={labelsOfHost(host())} />
-                <Show when={stateOf(host()) === 'offline' || (stateOf(host()) === 'removed' && host().sameAs)}>
+                <Show
+                  when={
+                    ['offline', 'quiet'].includes(stateOf(host())) || (stateOf(host()) === 'removed' && host().sameAs)
+                  }
+                >
                   <DeleteHost host={host()} onDeleted={() => go('/hosts')}>
                     Delete
                   </DeleteHost>

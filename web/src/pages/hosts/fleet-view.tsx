@@ -101,7 +101,7 @@ export function createLiveFleet(fleet: Fleet): FleetView {
       Notes: () => (
         <>
           <HostNotes host={asKnown(host)} newestRowMs={newestRow() * 1000} />
-          <Show when={stateNow(host) === 'offline'}>
+          <Show when={['offline', 'quiet'].includes(stateNow(host))}>
             <DeleteHost class="plain" host={host} onDeleted={() => void fleet.list.refresh()}>
               ×
             </DeleteHost>
@@ -117,7 +117,7 @@ export function createLiveFleet(fleet: Fleet): FleetView {
     answer: fleet.list,
     notice: () => (fleet.list().state === 'fresh' ? noteOf(live.answer(), 'the figures') : ''),
     seconds: SECONDS,
-    states: ['online', 'suspect', 'stale', 'offline', 'unseen', 'removed', 'unknown', WITH_ALERTS],
+    states: ['online', 'suspect', 'stale', 'offline', 'quiet', 'unseen', 'removed', 'unknown', WITH_ALERTS],
     stateOf: stateNow,
     isIn: (host, state) => (state === WITH_ALERTS ? alertsOf(host.hostId).length > 0 : stateNow(host) === state),
     show,

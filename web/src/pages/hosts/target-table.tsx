@@ -1,6 +1,7 @@
 // The sources of samples that are no machines. They have no figures in common, so the table has only their labels and states.
 import { For, Show } from 'solid-js';
 import { labelsOfHost, splitValues } from '../../../../src/core/data/model/labels.ts';
+import { shownState } from '../../../../src/core/data/model/quiet-targets.ts';
 import { link } from '../../frame/address.ts';
 import { count } from '../../parts/format.ts';
 import { StateMark } from '../../parts/host-state.tsx';
@@ -12,9 +13,9 @@ import type { FleetView } from './fleet-view.tsx';
 /** Thousands of rows at once would take seconds. */
 const ROWS_MAX = 500;
 
-/** Those with alerts come first, and removed ones last. */
-const rankOf = ({ hostId, state }: Host): number =>
-  alertsOf(hostId).length > 0 ? 0 : 2 + ['online', 'removed'].indexOf(state);
+/** Those with alerts come first, and quiet and removed ones last. */
+const rankOf = (target: Host): number =>
+  alertsOf(target.hostId).length > 0 ? 0 : 2 + ['online', 'quiet', 'removed'].indexOf(shownState(target));
 
 const labelsText = (target: Host): string =>
   Object.entries(labelsOfHost(target))

@@ -1,4 +1,5 @@
 // Counts what is watched, by kind, and names what is not well. It goes by states and not only by alerts, because a rule may be off.
+import { shownState } from '../../../../src/core/data/model/quiet-targets.ts';
 import type { Covered } from '../../../../src/core/host/services/coverage.ts';
 import type { Json } from '../../parts/api.ts';
 import { type Host, hostName } from '../../store/host.ts';
@@ -32,14 +33,16 @@ const HOST_STATES: Readonly<Record<string, readonly [state: string, tone: Tone]>
   suspect: ['late', 'warn'],
   stale: ['without data', 'warn'],
   offline: ['offline', 'bad'],
+  quiet: ['quiet', 'ok'],
 };
 const GONE = new Set(['removed', 'retired']);
 
 const pathOf = (hostId: string) => `/hosts/${encodeURIComponent(hostId)}`;
 
-export function hostThing({ hostId, state: own, current, jobs }: Host): Thing {
+export function hostThing(host: Host): Thing {
+  const { hostId, current, jobs } = host;
   const about = { name: hostName(hostId), subject: hostId, path: pathOf(hostId) };
-  const [state, tone] = (current ? HOST_STATES[own] : undefined) ?? ['unknown', 'none'];
+  const [state, tone] = (current ? HOST_STATES[shownState(host)] : undefined) ?? ['unknown', 'none'];
   const isFailing = tone === 'ok' && jobs.some((job) => job.state === 'reporting' && job.isDown);
   return isFailing ? { ...about, state: 'partly down', tone: 'warn' } : { ...about, state, tone };
 }
@@ -79,8 +82,8 @@ export const serviceThing = ({ title, host, health }: Covered): Thing => ({
   tone: SERVICE_TONES[health],
 });
 
-/** True if a user has said that it need not be watched. */
-export const isSetAside = ({ state }: Thing): boolean => state === 'paused' || state === 'dismissed';
+/** True if a user has said that it need not be watched, or if it need not report. */
+export const isSetAside = ({ state }: Thing): boolean => ['paused', 'dismissed', 'quiet'].includes(state);
 
 export const byTone = (a: { readonly tone: Tone }, b: { readonly tone: Tone }): number =>
   WORST_FIRST.indexOf(a.tone) - WORST_FIRST.indexOf(b.tone);
