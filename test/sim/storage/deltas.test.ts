@@ -62,7 +62,7 @@ test('sums and explicit histograms begin with a zero, so that increase counts th
   assert.equal(since(cluster, at, 'size_bucket', { le: '+Inf' }), totals(3));
   assert.equal(since(cluster, at, 'size_sum'), totals(2.5));
   assert.is(await query(cluster, 'increase(orders_total[5m])', at + 60_000), 5);
-  assert.ok((await query(cluster, 'increase(orders_total[5m])', at + 1_260_000)) >= 5);
+  assert.is(await query(cluster, 'increase(orders_total[5m])', at + 1_260_000), 5);
 });
 
 test('a late delta gets its own sample, and raises the later ones', async () => {

@@ -195,7 +195,7 @@ for (const workers of [2, 20])
       if (second === 10 || second === 20) reports.reverse();
       // A Collector sends them in one request.
       if (second === 15) await send(cluster, ...reports);
-      else for (const report of reports) await send(cluster, report);
+      else for (const report of reports) assert.is(await send(cluster, report), '');
       if (second === 5) await killLeader(cluster);
       if (second !== 15) continue;
       for (const id of cluster.ids) cluster.crash(id);
@@ -228,8 +228,7 @@ for (const killsLeader of [false, true])
     await report(11, 30, 107);
     await report(21, 35, 1_001);
     await report(11, 20, 100);
-    // The series into which the old process has moved does not begin with a zero, so `increase` would extend it.
-    assert.equal(await increases(cluster, undefined, '[10m] anchored'), [1_118, 1_118, 1_118, 1_118]);
+    assert.equal(await increases(cluster), [1_118, 1_118, 1_118, 1_118]);
     assert.is(await ownIncrease(cluster, at - 1, at + 60_000), 1_118);
   });
 
@@ -270,6 +269,16 @@ test('senders that nothing tells apart are told so', async () => {
     warnings.push(await send(cluster, resource(SHOP, [counter(span(at, at + 1_000 + turn), value)])));
   for (const at of [1, 3, 5])
     assert.match(warnings[at] ?? '', /adds_total of the service "shop" .* service\.instance\.id/);
+});
+
+test('workers whose gauge has a new start time in each report are told that its values mix', async () => {
+  const cluster = await started(1, 1, 1);
+  const at = cluster.clock.now() - 60_000;
+  const warnings: string[] = [];
+  for (const timeMs of [at, at + 3_000, at + 10_000, at + 13_000])
+    warnings.push(await send(cluster, resource(SHOP, [gauge(span(timeMs - 10_000, timeMs), 1)])));
+  assert.equal(warnings.slice(0, 2), ['', '']);
+  for (const warning of warnings.slice(2)) assert.match(warning, /level of the service "shop" .* their values mix/);
 });
 
 for (const attribute of [
@@ -410,8 +419,9 @@ test('counts and the join with target_info are right across a deployment, also f
 });
 
 /** One broker with files, so that series can leave its memory. */
-async function withFiles(): Promise<World> {
-  const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, history: true, heartbeatMs: 1_000 });
+async function withFiles(snapshots = {}): Promise<World> {
+  const options = { brokers: 1, shards: 1, replicas: 1, seed: 1, history: true, heartbeatMs: 1_000, snapshots };
+  const cluster = createWorld(options);
   cluster.start(cluster.ids[0] as BrokerId);
   await cluster.until('it is ready', allReady(cluster));
   await switchOff(cluster, () => true);
@@ -453,6 +463,33 @@ test('series that have left memory change no growth: of workers that return, of 
 
   await blog('posts', 'faults');
   assert.equal(await valuesOf(cluster, 'increase(faults_total[5m])'), [40]);
+});
+
+test('a restart forgets neither the series of a worker that has left memory, nor the end of a total of deltas', async () => {
+  const cluster = await withFiles({ everyEntries: 8 });
+  const [id] = cluster.ids as [BrokerId];
+  const at = cluster.clock.now() - 60_000;
+  const report = (worker: number, timeMs: number, count: number) =>
+    send(cluster, resource(SHOP, counts(span(at - DAY_MS + worker, timeMs), count)));
+  const order = () => write(cluster, id, requestOf([orders(at - 10_000, at, 5)]));
+  await report(1, at, 100);
+  await report(2, at, 1e6);
+  await order();
+  await cluster.advance(125 * 60_000);
+  // These entries bring about a snapshot, so that the restart does not apply the old ones again.
+  for (let turn = 0; turn < 30; turn++) {
+    await send(cluster, resource({ 'service.name': 'blog' }, [gauge(span(0, cluster.clock.now()), turn)]));
+    await cluster.advance(1_000);
+  }
+  cluster.crash(id);
+  cluster.start(id);
+  await cluster.until('it is ready', allReady(cluster));
+
+  const now = cluster.clock.now();
+  await report(2, now - 1_000, 1e6 + 20);
+  await report(1, now, 103);
+  assert.equal(await increases(cluster, now, '[3h] anchored'), [23, 23, 23, 23]);
+  assert.match((await order()).reason ?? '', 'comes too late');
 });
 
 test('a label of a data point that is named like an id of its resource does not keep it from its target_info', async () => {
@@ -500,11 +537,7 @@ test('a sender that goes on after its deletion is not refused, and its earlier c
   await answerOf(cluster, 'the deletion', cluster.broker(running(cluster)[0] as BrokerId).admin.forgetHost('shop-1'));
   assert.equal(await query(cluster, 'last_over_time({job="shop"}[1h])'), []);
   await report(3);
-  // PromQL extends the growth of 2 by half an interval.
-  assert.equal(
-    (await increases(cluster)).map((value) => value.toFixed(1)),
-    ['2.5', '2.5', '2.5', '2.5'],
-  );
+  assert.equal(await increases(cluster), [2, 2, 2, 2]);
   assert.equal(
     [await valuesOf(cluster, 'orders_total'), await valuesOf(cluster, 'histogram_count(latency)')],
     [[3], [3]],

@@ -175,11 +175,12 @@ const patienceFor = (coverage: Coverage, { rangeMs }: Demand): Millis =>
 async function patienceWithout(
   { recordingRules: { runs } }: EvidencePorts,
   states: SourceStates,
-  { recordedBy, lookbackMs }: RuleInput,
+  input: RuleInput,
   source: Source,
   demand: Demand,
   own: Track | undefined,
 ): Promise<Millis | null> {
+  const { recordedBy } = input;
   // The inputs of the recording rules tell whether their sources report. These rules must then run once more.
   if (recordedBy.some(({ name }) => runs.get(name)?.error !== '')) return NEVER;
   if (recordedBy.length > 0) return demand.rangeMs + Math.max(...recordedBy.map(lagOf));
@@ -191,7 +192,7 @@ async function patienceWithout(
   // If the last report had the series, it is not gone.
   const wasInLast = witnesses.every(({ times }) => (times.at(-1) ?? 0) - lastMs < rowsLateMs);
   const ms = wasInLast ? NEVER : Math.max(...witnesses.map((track) => patienceFor(witnessOf(track, demand), demand)));
-  return ms === NEVER ? states.stoppedAfterMs(source, own, lookbackMs) : ms;
+  return ms === NEVER ? states.stoppedAfterMs(source, own, input) : ms;
 }
 
 /** Raises the patience of each claim to what this input needs. */

@@ -1,6 +1,7 @@
 // Finds out what has become of sources whose series are missing (evidence.ts). Each query runs at most once, and only if it is needed.
 import type { Alert } from '../../../core/alerts/alert-log.ts';
 import type { Track } from '../../../core/alerts/judge/coverage.ts';
+import type { RuleInput } from '../../../core/alerts/rules/rule-inputs.ts';
 import { cached } from '../../../core/base/cached.ts';
 import { groupBy } from '../../../core/base/collections.ts';
 import { jobName } from '../../../core/data/model/host-jobs.ts';
@@ -28,7 +29,7 @@ export interface SourceStates {
    * Pushgateway leaves the same stale markers as a deleted group, so it has not stopped while that is down. A single report may be the first of an hourly job.
    * @param own the track of the series that the rule reads. @throws VedetteError
    */
-  stoppedAfterMs(source: Source, own: Track | undefined, lookbackMs: Millis): Promise<Millis>;
+  stoppedAfterMs(source: Source, own: Track | undefined, input: RuleInput): Promise<Millis>;
 }
 
 const { instancesMax, rhythmMs, successorMs } = limits.alerts.evidence;
@@ -126,7 +127,7 @@ export function createSourceStates(
       if (own.length > 0) return own.every(({ isEnded }) => isEnded) ? 'gone' : own.filter(({ isEnded }) => !isEnded);
       return host?.state === 'offline' ? [] : ofSource(source, host, await jobTracks(instance));
     },
-    async stoppedAfterMs(source, own, lookbackMs) {
+    async stoppedAfterMs(source, own, { lookbackMs, needsAllSamples }) {
       const { labels } = source;
       const host = hostOf(labels);
       if (isOfAgent(labels, host) || ofSource(labels, host, (await ups()).get(instanceOf(labels))).length > 0)
@@ -143,7 +144,9 @@ export function createSourceStates(
       // Such a rule remembers a sample for longer than the list remembers how its job has stopped.
       const isForgotten = host === undefined && lookbackMs >= LISTED_MS && list.isComplete();
       if (source.hasEnded !== true && !isForgotten) return NEVER;
-      const hasReportedOnce = source.intervalMaxMs === NEVER;
+      // A counter of OTLP still has a growth when only its last sample is left in the range.
+      const mayHaveMore = needsAllSamples && jobsOf(labels).some(({ mayEnd }) => mayEnd === true);
+      const hasReportedOnce = source.intervalMaxMs === NEVER && !mayHaveMore;
       return Math.max(LOOKBACK_MS, hasReportedOnce ? limits.jobs.secondReportMs - lookbackMs : 0);
     },
   };

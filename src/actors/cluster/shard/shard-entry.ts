@@ -24,7 +24,7 @@ export class EntryDraft {
   readonly #hosts = new Map<HostId, vedette.v1.IHostChange>();
   readonly #isLogged: (schema: Pick<Schema, 'hash'>) => boolean;
   readonly #deletesByIndex: boolean;
-  readonly #deltaMetrics = new Set<number>();
+  readonly #otlpCounters = new Set<number>();
   #bytes = 0;
   #isImport = false;
 
@@ -81,9 +81,9 @@ export class EntryDraft {
     this.#bytes += change === undefined ? seriesBytes(schema.series) : changeBytes(change);
   }
 
-  addDeltaMetric(metric: number): void {
-    this.#deltaMetrics.add(metric);
-    this.#bytes += 4;
+  addOtlpCounter(metric: number): void {
+    if (!this.#otlpCounters.has(metric)) this.#bytes += 4;
+    this.#otlpCounters.add(metric);
   }
 
   /** Replaces an earlier record of the same host in this entry. */
@@ -97,7 +97,7 @@ export class EntryDraft {
     const head = vedette.v1.ShardEntry.encode({
       stampMs,
       schemas: [...this.#schemas.values()],
-      deltaMetrics: [...this.#deltaMetrics],
+      otlpCounters: [...this.#otlpCounters],
       hosts: [...this.#hosts.values()],
       longParts: true,
       ...(this.#deletesByIndex && { deletesByIndex: true }),
@@ -134,7 +134,7 @@ export function decodeEntry(
     hosts,
     longParts,
     deletesByIndex,
-    deltaMetrics,
+    otlpCounters,
   } = vedette.v1.ShardEntry.decode(head);
   // A base counts as used, so that it stays in the table as long as this entry can be read.
   const useBase = (hash: string) => {
@@ -158,7 +158,7 @@ export function decodeEntry(
     hosts: hosts.map(hostFromProto),
     hasLongParts: longParts,
     deletesByIndex,
-    ...(deltaMetrics.length > 0 && { deltaMetrics }),
+    ...(otlpCounters.length > 0 && { otlpCounters }),
   };
   return format === FORMAT_OF_IMPORT ? { ...entry, samples: [], imported: samples } : entry;
 }

@@ -5,7 +5,7 @@ import type { Deletions } from '../../../core/data/model/deletions.ts';
 import type { AppliedEntry, HostRecord, Schema, SeriesDefinition } from '../../../core/data/model/frame.ts';
 import type { HostId, LogIndex, Millis, ShardId } from '../../../core/base/ids.ts';
 import type { Outcome } from '../../../core/data/cluster/outcome.ts';
-import type { DeltaMetrics } from '../../../core/data/series/delta-metrics.ts';
+import type { OtlpCounters } from '../../../core/data/series/otlp-counters.ts';
 import type { SeriesPredicate } from '../../../core/data/series/predicate.ts';
 import type { MemoryStore, TimeRange } from '../../../core/data/series/store.ts';
 import type { Work } from '../../../core/base/work.ts';
@@ -39,7 +39,7 @@ export interface RecordStore extends MemoryStore {
   /** @param definition asks for one series of the host. */
   has(host: HostId, definition?: SeriesDefinition): boolean;
   seriesCount(host: HostId): number;
-  readonly deltaMetrics: DeltaMetrics;
+  readonly otlpCounters: OtlpCounters;
 }
 
 /** Beyond what every store can do, the window has two shortcuts: whole rows, and numbers with which worker threads read it in place. */

@@ -6,6 +6,7 @@
 import { type Detail, minutesAt, shareOf } from '../../../core/data/history/detail.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
+import { splitFigure } from '../../../core/data/promql/native/figures.ts';
 import { type Samples, timeOf } from '../../../core/data/promql/samples.ts';
 import {
   isInstant,
@@ -15,6 +16,7 @@ import {
   selectSteps,
   spanOf,
 } from '../../../core/data/promql/select.ts';
+import { OTLP_LEAD_MS } from '../../../core/data/promql/windows/otlp-windows.ts';
 import { MINUTE_MS } from '../../../core/base/text/units.ts';
 import type { Work } from '../../../core/base/work.ts';
 import type { SampleQuery, SummarizedSamples, TimeRange } from '../reader/reader.ts';
@@ -45,6 +47,8 @@ export const GUESS_LEAD_MS = MINUTE_MS;
 
 const needsOneValue = (fn: string): boolean => isInstant(fn) || Object.hasOwn(SUMMARIES, fn);
 
+const isGrowth = (fn: string): boolean => /^(?:rate|increase)\b/.test(fn);
+
 /** The range that a function needs with one value for each minute. */
 function roughRangeOf({ fn, rangeMs }: Selection): Millis {
   if (SUMS.has(fn)) return Math.max(1, Math.round(rangeMs / MINUTE_MS)) * MINUTE_MS;
@@ -69,7 +73,9 @@ export function rangeOf(selection: Selection): TimeRange {
 /** @param guessesEnds true if the caller needs to know where agents' series end. */
 export function samplesFor(selection: Selection, guessesEnds = isInstant(selection.fn)): Omit<SampleQuery, 'selector'> {
   const leadMs = Math.max(0, roughRangeOf(selection) - selection.rangeMs) + (guessesEnds ? GUESS_LEAD_MS : 0);
-  return { ...rangeOf(selection), leadMs, detail: () => detailOf(selection, leadMs) };
+  // The reader adds this lead by itself where a series needs it, but the files must not skip its minutes.
+  const otlpLeadMs = isGrowth(splitFigure(selection.fn).fn) ? OTLP_LEAD_MS : 0;
+  return { ...rangeOf(selection), leadMs, detail: () => detailOf(selection, leadMs + otlpLeadMs) };
 }
 
 function detailOf(selection: Selection, leadMs: Millis): Detail {
@@ -93,7 +99,7 @@ function detailOf(selection: Selection, leadMs: Millis): Detail {
     rollups: isUncut ? 'uncut' : 'expired',
     // Skipping a few minutes costs more than it saves.
     needed: shareOf(needed) < 1 / 2 ? needed : minutesAt([startMs - leadMs], endMs - startMs + leadMs),
-    keep: keep ?? (/^(?:rate|increase)\b/.test(fn) ? 'counter' : 'last'),
+    keep: keep ?? (isGrowth(fn) ? 'counter' : 'last'),
     cuts,
     intervalMs: intervalOf(selection),
   };

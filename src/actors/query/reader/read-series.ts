@@ -3,8 +3,11 @@ import type { HostId, Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
 import type { Work } from '../../../core/base/work.ts';
 import { minuteOf } from '../../../core/data/history/detail.ts';
+import type { SeriesDefinition } from '../../../core/data/model/frame.ts';
 import { hostMetrics } from '../../../core/data/model/host-metrics.ts';
 import { labelsOf } from '../../../core/data/prometheus/selector.ts';
+import { asOtlpCounter, OTLP_LEAD_MS } from '../../../core/data/promql/windows/otlp-windows.ts';
+import { temporalityOf } from '../../../core/data/series/otlp-counters.ts';
 import { between, filtered, type TimesAndValues } from '../../../core/data/series/sorted-samples.ts';
 import type { SelectedInMemory, StoreQuery } from '../../../core/data/series/store.ts';
 import { type Pace, runPaced } from '../../../streams/run-work.ts';
@@ -58,11 +61,16 @@ interface Joining {
 const outside = (samples: TimesAndValues, { startMs, endMs }: TimeRange): TimesAndValues =>
   (samples.times[0] ?? endMs) > endMs ? samples : filtered(samples, (_, time) => time < startMs || time > endMs);
 
+const isOfOtlp = ({ id, shard }: FoundHost, definition: SeriesDefinition): boolean =>
+  temporalityOf(shard.series.otlpCounters, id, definition) !== undefined;
+
 class SampleRead {
   missingThroughMs: Millis | null = null;
   isEstimate = false;
   readonly #query: SampleQuery;
   readonly #range: TimeRange;
+  /** If the caller takes a lead at all, a counter of OTLP gets a longer one. */
+  readonly #otlpRange: TimeRange;
   readonly #figures: ReadFigures;
   readonly #pace: Pace;
   /** Series from memory that wait for a full batch. */
@@ -72,6 +80,8 @@ class SampleRead {
   constructor(query: SampleQuery, figures: ReadFigures, pace: Pace) {
     this.#query = query;
     this.#range = { startMs: query.startMs - (query.leadMs ?? 0), endMs: query.endMs };
+    const otlpLeadMs = query.leadMs === undefined ? 0 : OTLP_LEAD_MS;
+    this.#otlpRange = { startMs: this.#range.startMs - otlpLeadMs, endMs: query.endMs };
     this.#figures = figures;
     this.#pace = pace;
   }
@@ -93,8 +103,9 @@ class SampleRead {
   async *fromShards(files: Files | null, reads: readonly ShardRead[]): Batches {
     const hostCount = reads.reduce((sum, { filed }) => sum + (filed?.hosts.length ?? 0), 0);
     const detail = hostCount === 0 ? undefined : this.#query.detail?.();
-    const startMs = detail === undefined ? this.#query.startMs : minuteOf(this.#range.startMs);
     for (const { shard, hosts, filed } of reads) {
+      const range = shard.series.otlpCounters.size > 0 ? this.#otlpRange : this.#range;
+      const startMs = detail === undefined ? this.#query.startMs : minuteOf(range.startMs);
       const asked = filed && { ...filed, startMs };
       const workMax = (limits.history.exactSamplesMax * (filed?.hosts.length ?? 0)) / hostCount;
       const select = (own: Files) =>
@@ -119,15 +130,17 @@ class SampleRead {
   async *#fromMemory(hosts: Iterable<FoundHost>, owed: TimeRange, rest?: Joining): Batches {
     for (const host of hosts) {
       for (const series of rest?.inMemory.rest() ?? (await runPaced(seriesOf(host), this.#pace))) {
-        const { times, values, ends } = promqlSamplesOf(this.#read(series, rest?.range ?? this.#range));
-        if (times.length === 0) continue;
         const { definition } = series;
+        const isOtlp = isOfOtlp(host, definition);
+        const range = rest?.range ?? (isOtlp ? this.#otlpRange : this.#range);
+        const { times, values, ends } = promqlSamplesOf(this.#read(series, range));
+        if (!this.#hasAny(times)) continue;
         const labels = labelsOf(definition);
-        this.#batch.push(
+        const found: HostSamples =
           ends === undefined
             ? { host: host.id, definition, labels, times, values }
-            : { host: host.id, definition, labels, times, values, ends },
-        );
+            : { host: host.id, definition, labels, times, values, ends };
+        this.#batch.push(isOtlp ? asOtlpCounter(found, host.records.floorOf(host.id)) : found);
         this.#batchSamples += times.length;
         if (this.#batch.length < BATCH_SERIES && this.#batchSamples < BATCH_SAMPLES) continue;
         yield this.#takeBatch();
@@ -185,22 +198,28 @@ class SampleRead {
       const storedFromMs = parts.stored?.times[0] ?? Number.POSITIVE_INFINITY;
       const newer = copyOf(parts);
       const { ends: markers, ...samples } = yield* filed.read(this.#range, outside(newer, superseded));
-      if (samples.times.length === 0) continue;
+      if (!this.#hasAny(samples.times)) continue;
       this.#figures.fileSamples += between(samples, 0, (newer.times[0] ?? Number.POSITIVE_INFINITY) - 1).times.length;
       this.isEstimate ||= this.#inRange(samples.estimatedThroughMs ?? null) !== null;
       const hasEnds = markers.length > 0 || Number.isFinite(storedFromMs) || hasMarkers(host, parts);
       const olderTimes = () => between(samples, 0, storedFromMs - 1).times;
-      joined.push({
+      const found: HostSamples = {
         host: host.id,
         definition: parts.definition,
         labels: labelsOf(parts.definition),
         ...samples,
         values: this.#query.mayBorrow === true ? samples.values : samples.values.slice(),
         ...(hasEnds && { ends: parts.rows === null ? markers : withGuessedEnds(markers, olderTimes(), storedFromMs) }),
-      });
+      };
+      joined.push(isOfOtlp(host, parts.definition) ? asOtlpCounter(found, null) : found);
       yield 200 + 3 * newer.times.length;
     }
     return joined;
+  }
+
+  /** The longer lead must not add series to the result. */
+  #hasAny(times: Float64Array): boolean {
+    return (times.at(-1) ?? Number.NEGATIVE_INFINITY) >= this.#range.startMs;
   }
 
   #read(series: SeriesInMemory, range: TimeRange): SeriesParts {

@@ -7,7 +7,7 @@ import { endOfHost, type ReduceRequest } from '../../../core/data/compute/reques
 import { SeriesCells, SLICE_SAMPLES } from '../../../core/data/compute/series-cells.ts';
 import type { Millis } from '../../../core/base/ids.ts';
 import { limits } from '../../../core/base/limits.ts';
-import { isOfDeltas } from '../../../core/data/series/delta-metrics.ts';
+import { temporalityOf } from '../../../core/data/series/otlp-counters.ts';
 import type { TimeRange } from '../../../core/data/series/store.ts';
 import { labelsOfHost } from '../../../core/data/model/labels.ts';
 import { predicateOf } from '../../../core/data/series/predicate.ts';
@@ -32,13 +32,13 @@ export function* findStoredHosts(shards: readonly ReadableShard[], request: Redu
 
 /** A counter of deltas has the growth 0 in a range without samples. Returns the range in which to look for one; null if none is needed. */
 function withIdleTime({ series }: ReadableShard, { fn, holdsFirsts, startMs, endMs }: ReduceRequest): TimeRange | null {
-  const isNeeded = isGrowth(fn) && holdsFirsts !== true && series.deltaMetrics.size > 0;
+  const isNeeded = isGrowth(fn) && holdsFirsts !== true && series.otlpCounters.size > 0;
   return isNeeded ? { startMs: startMs - limits.series.endedKeptMs, endMs } : null;
 }
 
-function isIdle(shard: ReadableShard, series: SeriesInMemory, request: ReduceRequest): boolean {
+function isIdle({ id, shard }: FoundHost, series: SeriesInMemory, request: ReduceRequest): boolean {
   const range = withIdleTime(shard, request);
-  if (range === null || !isOfDeltas(shard.series.deltaMetrics, series.definition)) return false;
+  if (range === null || temporalityOf(shard.series.otlpCounters, id, series.definition) !== 'deltas') return false;
   const { times } = measuredOf(partsOf(series, range));
   const lastMs = times.at(-1);
   return (
@@ -56,10 +56,9 @@ export function* reduceStored(hosts: readonly FoundHost[], request: ReduceReques
     for (const series of range.endMs < range.startMs ? [] : yield* seriesOf(host)) {
       const parts = partsOf(series, range);
       const samples = measuredOf(parts);
-      const { deltaMetrics } = host.shard.series;
-      const added = { host: host.id, hostLabels: labels, definition: parts.definition, deltaMetrics };
-      if (samples.times.length > 0 || isIdle(host.shard, series, request))
-        yield* cells.addSamples(added, lasting(samples));
+      const { otlpCounters } = host.shard.series;
+      const added = { host: host.id, hostLabels: labels, definition: parts.definition, otlpCounters };
+      if (samples.times.length > 0 || isIdle(host, series, request)) yield* cells.addSamples(added, lasting(samples));
       else yield 200;
     }
     missingThroughMs = later(missingThroughMs, missingAt(host, request));

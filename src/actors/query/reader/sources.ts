@@ -119,7 +119,7 @@ export function storedHosts(shards: readonly ReadableShard[], patterns: readonly
       .map((host) => {
         const record = shard.hosts.get(host);
         const labels = record === undefined ? (shard.goneLabels?.get(host) ?? {}) : labelsOfHost(record);
-        return { host, labels, deltaMetrics: shard.series.deltaMetrics };
+        return { host, labels, otlpCounters: shard.series.otlpCounters };
       }),
   );
 }

@@ -20,7 +20,7 @@ import type {
   TooMany,
 } from '../../../core/data/history/found-series.ts';
 import type { Retention, Usage } from '../../../core/data/history/retention.ts';
-import type { DeltaMetrics } from '../../../core/data/series/delta-metrics.ts';
+import type { OtlpCounters } from '../../../core/data/series/otlp-counters.ts';
 import type { HostId, LogIndex, Millis, ShardId } from '../../../core/base/ids.ts';
 import type { SeriesGroup } from '../../../core/data/series/series-index.ts';
 import type { Pace } from '../../../streams/run-work.ts';
@@ -32,7 +32,7 @@ export type RowSource = () => Promise<readonly HostEntry[] | null>;
 /** A host that a query selects. */
 export interface StoredHost {
   /** Those of its shard. */
-  readonly deltaMetrics?: DeltaMetrics;
+  readonly otlpCounters?: OtlpCounters;
   readonly host: HostId;
   readonly labels: Readonly<Record<string, string>>;
 }

@@ -4,12 +4,13 @@
 // So the steps of a counter whose older samples are in files cannot be computed apart. Memory holds back its first stretch of the counter,
 // and the files add it after their own samples.
 //
-// A sender of OTLP is silent while it counts nothing: between its deltas, before a count begins, and after a short run. Such an idle time
+// A sender of OTLP is silent while it counts nothing: between its deltas, before a count begins, and after it has ended. Such an idle time
 // counts as if the counter had reported its value at the end of each step. Rows have no such counters, so native/reduce.cc needs none of this.
 import type { HostId, Millis } from '../../base/ids.ts';
 import { MINUTE_MS } from '../../base/text/units.ts';
 import type { Span } from '../history/spans.ts';
 import type { SeriesDefinition } from '../model/frame.ts';
+import type { Temporality } from '../series/otlp-counters.ts';
 import { isCountStart } from '../series/sample-record.ts';
 import { addTo, CELL } from './cells.ts';
 import type { ReduceFunction } from './functions.ts';
@@ -86,24 +87,24 @@ export class Growth {
   readonly #waiting: { readonly stretch: Stretch; readonly last: number }[] = [];
   #waitEndMs = Number.POSITIVE_INFINITY;
   readonly #isOfDeltas: boolean;
-  readonly #hasStarts: boolean;
-  /** The time between the last two samples, that of the last count's start, and the number of samples that stand for idle times. */
+  /** A sender of OTLP tells all its growth, so its silence is neither a pause nor an end. */
+  readonly #isOfOtlp: boolean;
+  /** The time between the last two samples, and the number of samples that stand for idle times. */
   #lastIntervalMs = Number.POSITIVE_INFINITY;
-  #countStartMs = Number.NEGATIVE_INFINITY;
   #idleSamples = 0;
 
-  /** @param hold gets the first run instead of the group. @param sends is set for the counter of a job, which may be a sender of OTLP. */
+  /** @param hold gets the first run instead of the group. @param sends is set for a counter of OTLP. */
   constructor(
     request: Range & { readonly fn: ReduceFunction },
     group: GrowingGroup,
     hold?: (first: HeldStretch) => void,
-    sends?: 'deltas' | 'totals',
+    sends?: Temporality,
   ) {
     this.#request = request;
     this.#group = group;
     this.#hold = hold;
     this.#isOfDeltas = sends === 'deltas';
-    this.#hasStarts = sends !== undefined;
+    this.#isOfOtlp = sends !== undefined;
   }
 
   addSamples(times: ArrayLike<number>, values: ArrayLike<number>): void {
@@ -153,18 +154,13 @@ export class Growth {
     return this.#idleSamples;
   }
 
-  /** Deltas and short runs of OTLP tell all their growth, so their silence is neither a pause nor an end. */
-  #tellsAll(atMs: Millis): boolean {
-    return this.#isOfDeltas || atMs - this.#countStartMs <= BRIDGED_MAX_MS;
-  }
-
   #endsIdle(): boolean {
-    return this.#tellsAll(this.#lastMs) && hasFallenIdle(this.#request.endMs - this.#lastMs, this.#lastIntervalMs);
+    return this.#isOfOtlp && hasFallenIdle(this.#request.endMs - this.#lastMs, this.#lastIntervalMs, this.#isOfDeltas);
   }
 
   /** Tells whether the counter was idle up to this stretch. Before the first stretch of memory, only the files know that. */
   #followsIdle({ firstMs, first }: Stretch, intervalMs: Millis): boolean {
-    if (!this.#hasStarts) return false;
+    if (!this.#isOfOtlp) return false;
     if (this.#step >= 0) return isCountStart(first) || (this.#isOfDeltas && growthFrom(this.#last, first) === 0);
     if (this.#hold !== undefined) return false;
     return isCountStart(first) || (this.#isOfDeltas && wasIdle(firstMs - this.#request.startMs, intervalMs));
@@ -216,10 +212,8 @@ export class Growth {
   #add(stretch: Stretch, last: number, intervalMs: Millis): void {
     const { count, firstMs, first, lastMs } = stretch;
     const gapMs = firstMs - this.#lastMs;
-    const isIdle = this.#followsIdle(stretch, intervalMs);
-    const mayPause = this.#step >= 0 && this.#request.fn.kind === 'rate' && !isIdle && !this.#tellsAll(firstMs);
-    if (isIdle) this.#idleUntil(firstMs, first);
-    if (this.#hasStarts && isCountStart(first)) this.#countStartMs = firstMs;
+    const mayPause = this.#step >= 0 && this.#request.fn.kind === 'rate' && !this.#isOfOtlp;
+    if (this.#followsIdle(stretch, intervalMs)) this.#idleUntil(firstMs, first);
     this.#lastIntervalMs = count > 1 ? (lastMs - firstMs) / (count - 1) : gapMs;
     this.#extend(stretch, last, mayPause && isPause(gapMs, intervalMs));
   }

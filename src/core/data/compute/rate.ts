@@ -47,9 +47,10 @@ export const isPause = (gapMs: Millis, intervalMs: Millis): boolean =>
 /** Tells whether a counter of deltas was idle before its first sample in a range. Otherwise that sample ends a delta that began earlier. */
 export const wasIdle = (gapMs: Millis, intervalMs: Millis): boolean => gapMs > SLACK_INTERVALS * intervalMs;
 
-/** Tells whether it has been idle since its last sample. Otherwise its next delta may be on its way. */
-export const hasFallenIdle = (gapMs: Millis, intervalMs: Millis): boolean =>
-  gapMs > 2 * Math.min(intervalMs, limits.deltas.spanMaxMs) + LATE_MS;
+/** Tells whether a counter of OTLP has been idle since its last sample. Otherwise its next one may be on its way. */
+export const hasFallenIdle = (gapMs: Millis, intervalMs: Millis, isOfDeltas = true): boolean =>
+  // The time between two deltas may have been idle, too.
+  gapMs > 2 * (isOfDeltas ? Math.min(intervalMs, limits.deltas.spanMaxMs) : intervalMs) + LATE_MS;
 
 export const startOf = ({ startMs, stepMs }: Range, step: number): Millis =>
   step === 0 || stepMs === null ? startMs : (Math.floor(startMs / stepMs) + step) * stepMs;

@@ -4,7 +4,7 @@ import { cached } from '../../base/cached.ts';
 import type { SeriesDefinition } from '../model/frame.ts';
 import type { Span } from '../history/spans.ts';
 import type { HostId } from '../../base/ids.ts';
-import { type DeltaMetrics, isOfDeltas } from '../series/delta-metrics.ts';
+import { type OtlpCounters, temporalityOf } from '../series/otlp-counters.ts';
 import type { TimesAndValues } from '../series/sorted-samples.ts';
 import { each, type Work } from '../../base/work.ts';
 import { addExtreme, addMoment, addTo, CELL, mergeCell, momentsOf, valueOf } from './cells.ts';
@@ -52,7 +52,7 @@ export interface AddedSeries {
   readonly host: HostId;
   readonly hostLabels: Readonly<Record<string, string>> | undefined;
   readonly definition: SeriesDefinition;
-  readonly deltaMetrics?: DeltaMetrics | undefined;
+  readonly otlpCounters?: OtlpCounters | undefined;
   /** For a counter in files: its first stretch in memory (growth.ts). */
   readonly next?: HeldStretch | undefined;
 }
@@ -102,12 +102,11 @@ export class SeriesCells {
   }
 
   /** Null unless the function is the growth of counters. */
-  #growthOf({ host, definition, deltaMetrics }: AddedSeries, group: Group): Growth | null {
+  #growthOf({ host, definition, otlpCounters }: AddedSeries, group: Group): Growth | null {
     const { fn, holdsFirsts } = this.#request;
     const hold = (first: HeldStretch) => this.#firsts.push({ host, definition, ...first });
     if (!isGrowth(fn)) return null;
-    const isOfJob = definition.kind === 'counter' && 'job' in definition.labels;
-    const sends = isOfDeltas(deltaMetrics, definition) ? 'deltas' : isOfJob ? 'totals' : undefined;
+    const sends = temporalityOf(otlpCounters, host, definition);
     return new Growth(this.#request, group, holdsFirsts ? hold : undefined, sends);
   }
 

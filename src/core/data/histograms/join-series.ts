@@ -105,5 +105,5 @@ export function* joinSamples({ numbers, parts }: WholeSeries<Labelled & Samples>
   }
   addNumbersBefore(Number.POSITIVE_INFINITY);
   const ends = Float64Array.from([...(counts?.ends ?? NONE), ...(numbers?.ends ?? NONE)]).sort();
-  return { times: Float64Array.from(times), values: Float64Array.from(values), histograms, ends };
+  return { times: Float64Array.from(times), values: Float64Array.from(values), histograms, ends, otlp: counts?.otlp };
 }

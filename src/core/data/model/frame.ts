@@ -130,8 +130,8 @@ export interface AppliedEntry {
   readonly stampMs: Millis;
   readonly rows: readonly HostRows[];
   readonly samples: readonly SampleRecord[];
-  /** Those that are new in the shard (series/delta-metrics.ts). */
-  readonly deltaMetrics?: readonly number[];
+  /** Those that are new in the shard (series/otlp-counters.ts). */
+  readonly otlpCounters?: readonly number[];
   /** Old samples from another system. Only the history reads them. Such an entry has no other rows or samples. */
   readonly imported?: readonly SampleRecord[];
   readonly hosts: readonly HostChange[];

@@ -20,6 +20,15 @@ export interface Samples {
   /** The times at which the series ended, ascending. From then on, it has no value until its next sample. */
   readonly ends?: Float64Array;
   readonly histograms?: Histograms | undefined;
+  readonly otlp?: OtlpCounter | undefined;
+}
+
+/** What `rate` and `increase` know of a counter of OTLP (windows/otlp-windows.ts). */
+export interface OtlpCounter {
+  /** The times at which a count began. */
+  readonly starts: ReadonlySet<Millis>;
+  /** Samples up to this time may be missing. */
+  readonly floorMs: Millis;
 }
 
 /** The steps of a query: `count` times from `startMs` on. */

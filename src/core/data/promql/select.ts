@@ -138,7 +138,7 @@ function* selectHistograms(
 }
 
 function* selectWith(
-  { times, values, ends }: Samples,
+  { times, values, ends, otlp }: Samples,
   selection: Selection,
   varying: readonly Float64Array[],
   into: Selected | undefined,
@@ -151,6 +151,8 @@ function* selectWith(
   const window: Window = {
     times,
     values,
+    ends,
+    otlp,
     from: 0,
     to: 0,
     startMs: 0,
@@ -162,7 +164,7 @@ function* selectWith(
   };
   const progress = { step: firstStepWith(times[0] ?? 0, selection), units: 0 };
   do {
-    computeSteps(window, ends, selection, varying, result, progress, native);
+    computeSteps(window, selection, varying, result, progress, native);
     yield progress.units + (progress.step === steps.count ? 150 + times.length : 0);
   } while (progress.step < steps.count);
   return result.has.includes(1) ? result : null;
@@ -177,14 +179,13 @@ function firstStepWith(timeMs: Millis, { steps, atMs, offsetMs }: Selection): nu
 /** Continues at `progress.step` for one slice of work. It is no generator, because V8 makes the loops of plain functions faster. */
 function computeSteps(
   window: Window,
-  ends: Samples['ends'],
   { fn, rangeMs, offsetMs, atMs, steps, parameters }: Selection,
   varying: readonly Float64Array[],
   result: Selected,
   progress: { step: number; units: number },
   native: NativeWindows | null,
 ): void {
-  const { times, values } = window;
+  const { times, values, ends } = window;
   const { length } = times;
   const compute = native?.compute ?? WINDOW_FUNCTIONS.get(fn);
   const perSample =

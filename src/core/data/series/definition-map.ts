@@ -10,7 +10,7 @@ import { sameLabels, sortedLabels } from '../model/names.ts';
 
 const HASH_MASK = 2 ** 30 - 1;
 
-/** It does not depend on the order of the labels. It has 30 bits, which V8 keeps as a small integer. */
+/** It does not depend on the order of the labels. It has 30 bits, which V8 keeps as a small integer. Snapshots depend on it. */
 export function definitionHash({ metric, labels }: SeriesDefinition): number {
   let hash = hash32(metric);
   for (const name in labels) hash = (hash + Math.imul(hash32(name) | 1, hash32(labels[name] ?? ''))) | 0;

@@ -24,4 +24,12 @@ test('a minute between two exports is no pause, although the export at the shutd
   }
 });
 
+test('the time after a run is zero growth, also if the range begins within that run', () => {
+  assert.is(rate([0, 10_000, 20_000, 30_000], [40, 80, 120, 160]), 0.2);
+});
+
+test('a sender that reports rarely has not ended between two reports', () => {
+  assert.is(rate([0, 200_000], [0, 200]), 1);
+});
+
 test.run();

@@ -3,11 +3,17 @@
 import type { HostId, LogIndex } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
 import { apart, finerSizeText } from '../../../../core/base/text/rounding.ts';
-import type { HostRecord, HostRows, SampleRecord, Schema } from '../../../../core/data/model/frame.ts';
+import type {
+  HostRecord,
+  HostRows,
+  SampleRecord,
+  Schema,
+  SeriesDefinition,
+} from '../../../../core/data/model/frame.ts';
 import { labelBytes, seriesBytes } from '../../../../core/data/model/series-codec.ts';
 import type { Delta } from '../../../../core/data/protocols/otlp-deltas.ts';
 import type { Sent } from '../../../../core/data/protocols/otlp-sender.ts';
-import { deltaMetricOf } from '../../../../core/data/series/delta-metrics.ts';
+import { deltaMetricOf, totalMetricOf } from '../../../../core/data/series/otlp-counters.ts';
 import { type Clock, timeRange } from '../../../../streams/time/clock.ts';
 import { kindAfter } from '../hosts/host-kind.ts';
 import { createHostRecords, type HostRecords, type HostUpdate } from '../hosts/host-records.ts';
@@ -129,7 +135,7 @@ export class EntryFiller {
       this.#addRecord(record, entry, draft, { waitsFor, refused: null });
       this.#endRuns(record, entry, draft);
       for (const metric of this.#ports.hasFormat('release-0.8') ? series.map(deltaMetricOf) : [])
-        if (!this.#ports.series().deltaMetrics.has(metric)) draft.addDeltaMetric(metric);
+        if (!this.#ports.series().otlpCounters.has(metric)) draft.addOtlpCounter(metric);
     }
     return outcomes.map((outcome) => {
       if (outcome === 'repeat') this.counters.repeatedDeltas++;
@@ -191,10 +197,12 @@ export class EntryFiller {
   /** @returns false if the entry has no room for all of it. */
   #addSent(record: SampleRecord, sent: Sent, entry: PendingEntry, draft: EntryDraft, added: Added): boolean {
     const isWhole = this.#senders.place(record, sent, (placed, isUsual) => {
+      const counters = isUsual ? [] : this.#newCounters(placed);
       if (seriesBytes(placed.schema.series) > limits.series.definitionBytesMax)
         added.refused = addRefused(added.refused, tooLarge(placed));
-      else if (!draft.empty && !this.#hasRoom(placed, draft)) return false;
+      else if (!draft.empty && !this.#hasRoom(placed, draft, 4 * counters.length)) return false;
       else this.#addSamples(placed, entry, draft, added);
+      for (const metric of counters) draft.addOtlpCounter(metric);
       if (!isUsual) this.#endRuns(placed, entry, draft);
       return true;
     });
@@ -203,9 +211,19 @@ export class EntryFiller {
     return isWhole;
   }
 
-  #hasRoom(record: SampleRecord, draft: EntryDraft): boolean {
+  /** The counters of a cumulative record that the shard has not listed yet. */
+  #newCounters({ host, schema, columns }: SampleRecord): number[] {
+    const { otlpCounters } = this.#ports.series();
+    const all = new Set(
+      Array.from(columns, (column) => totalMetricOf(host, schema.series[column] as SeriesDefinition)),
+    );
+    return [...all].filter((metric): metric is number => metric !== null && !otlpCounters.has(metric));
+  }
+
+  #hasRoom(record: SampleRecord, draft: EntryDraft, moreBytes = 0): boolean {
     const schemaBytes = this.#isLogged(record.schema) ? 0 : seriesBytes(record.schema.series);
-    return draft.bytes + schemaBytes + sampleRecordBytes(record) + HOST_BYTES + record.host.length <= ENTRY_BYTES;
+    const bytes = schemaBytes + sampleRecordBytes(record) + HOST_BYTES + record.host.length + moreBytes;
+    return draft.bytes + bytes <= ENTRY_BYTES;
   }
 
   /** Nobody waits for these markers. Those that do not fit are left out, and their series end later by themselves. */

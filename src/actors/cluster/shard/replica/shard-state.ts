@@ -94,7 +94,7 @@ class State {
       this.samplesApplied += rows.packed.length / 8;
     }
     this.series.noteOthers(entry.rows, entry.imported ?? []);
-    for (const metric of entry.deltaMetrics ?? []) this.series.deltaMetrics.set(metric, true);
+    for (const metric of entry.otlpCounters ?? []) this.series.otlpCounters.set(metric, true);
     for (const record of entry.samples) {
       this.series.add(record);
       this.rowsApplied++;

@@ -4,6 +4,7 @@ import { BoundedMap } from '../../../../core/base/bounded-map.ts';
 import type { HostId, Millis } from '../../../../core/base/ids.ts';
 import { limits } from '../../../../core/base/limits.ts';
 import type { SeriesDefinition } from '../../../../core/data/model/frame.ts';
+import { isOfMachine } from '../../../../core/data/series/otlp-counters.ts';
 import type { StoredSeries } from '../series/series-store.ts';
 import type { DataPoint } from './added-samples.ts';
 import { type Point, type Run, runKey } from './series-holders.ts';
@@ -12,7 +13,6 @@ const { recentStartMs, briefMs, namesMax } = limits.senders;
 const { unknownSpanMs } = limits.deltas;
 /** One brief count outweighs this many without a length, and the balance of a metric stays within ten times as much. */
 const BRIEF_WEIGHT = 10;
-const OF_MACHINE = /^(?:system|process|container|k8s)[._]/;
 
 const ofRun = (host: HostId, run: Run): string => `${host} ${runKey(run)}`;
 const ofMetric = (host: HostId, { process }: Run, { metric }: SeriesDefinition): string =>
@@ -58,9 +58,7 @@ export class CountStarts {
     // Collector may only now have been told to read.
     const ifReported = (key: string, zeroMs: Millis) => {
       const witness = this.#witnesses.use(key);
-      return isInMemory(witness) && witness.oldest <= zeroMs && !OF_MACHINE.test(definition.metric)
-        ? zeroMs
-        : undefined;
+      return isInMemory(witness) && witness.oldest <= zeroMs && !isOfMachine(definition) ? zeroMs : undefined;
     };
     // Some SDKs give a new series the start of its process.
     if (timeMs - start > recentStartMs) return ifReported(ofRun(host, point), timeMs - unknownSpanMs);

@@ -5,7 +5,7 @@
 // Definitions are numbered through the whole snapshot, and each is in the first chunk that uses it.
 //
 // The store goes on changing while the chunks are written, so they may have samples of later entries. These are committed, and applying them
-// again changes nothing. Samples may also leave memory meanwhile, so the floor of a host is written after its samples.
+// again changes nothing. Samples may also leave memory meanwhile, so the floor of a host is written after its samples, and `left` at the end.
 import { assert } from '../../../../core/base/assert.ts';
 import type { SeriesDefinition } from '../../../../core/data/model/frame.ts';
 import type { HostId, Millis } from '../../../../core/base/ids.ts';
@@ -22,6 +22,8 @@ const RUN_SAMPLES = 128;
 const RUN_BYTES_MAX = 2 * 8 + 2 * columnBytesMax(RUN_SAMPLES);
 /** The approximate size of a host's fields. */
 const HOST_BYTES = 64;
+/** The size of an entry of `left`. */
+const LEFT_BYTES = 16;
 /** Looking at a series takes as long as packing about this many samples. */
 const SERIES_SAMPLES = 8;
 
@@ -39,7 +41,8 @@ export function encodeSeries(
   return hosts.length === 0 && !hasLastFields(store) ? [] : chunksOf(store, hosts, fromMs, chunkBytes, written);
 }
 
-const hasLastFields = ({ floor, deltaMetrics }: SeriesStore): boolean => floor !== null || deltaMetrics.size > 0;
+const hasLastFields = ({ floor, otlpCounters, left }: SeriesStore): boolean =>
+  floor !== null || otlpCounters.size + left.size > 0;
 
 function* chunksOf(
   store: SeriesStore,
@@ -51,7 +54,7 @@ function* chunksOf(
   const numbers = new Map<SeriesDefinition, number>();
   const packed = new Uint8Array(chunkBytes + RUN_BYTES_MAX);
   const cursor = new ColumnCursor(packed);
-  let state = vedette.v1.SeriesState.create({ definitions: [], hosts: [] });
+  let state = vedette.v1.SeriesState.create({ definitions: [], hosts: [], left: [] });
   let otherBytes = 0;
   let hostFrom = 0;
   let allSamples = 0;
@@ -81,9 +84,15 @@ function* chunksOf(
     otherBytes += HOST_BYTES + id.length;
   }
 
+  function addLeft(key: number | null, lastMs: Millis): void {
+    if (key === null) return;
+    state.left.push(key, lastMs);
+    otherBytes += LEFT_BYTES;
+  }
+
   function takeChunk(): Uint8Array {
     const chunk = Buffer.concat([Uint8Array.of(SERIES_FORMAT), vedette.v1.SeriesState.encode(state).finish()]);
-    state = vedette.v1.SeriesState.create({ definitions: [], hosts: [] });
+    state = vedette.v1.SeriesState.create({ definitions: [], hosts: [], left: [] });
     cursor.at = hostFrom = otherBytes = work = 0;
     return chunk;
   }
@@ -98,6 +107,7 @@ function* chunksOf(
       work += SERIES_SAMPLES;
       if (series.oldest < fromMs) raiseFloor(leftOut, Math.min(series.highest, fromMs - 1));
       let { times, values } = store.samples(series, fromMs, Number.POSITIVE_INFINITY);
+      if (times.length === 0) addLeft(store.leftKeyOf(series), series.newest);
       for (let from = 0; from < times.length; from += RUN_SAMPLES) {
         if (isFull()) {
           // Other reads use the same arrays while this one waits.
@@ -118,8 +128,12 @@ function* chunksOf(
     endHost(host, leftOut.floor);
     if (isFull()) yield takeChunk();
   }
+  for (const [key, lastMs] of Array.from(store.left)) {
+    if (isFull()) yield takeChunk();
+    addLeft(key, lastMs);
+  }
   if (store.floor !== null) state.leftThroughMs = store.floor;
-  state.deltaMetrics = [...store.deltaMetrics.keys()];
+  state.otlpCounters = [...store.otlpCounters.keys()];
   if (state.hosts.length > 0 || hasLastFields(store)) yield takeChunk();
   written(allSamples);
 }
@@ -147,7 +161,11 @@ export function createSeriesDecoder(store: SeriesStore): (chunk: Uint8Array) => 
       if (newestMs) host.newest = Math.max(host.newest, newestMs);
       if (hasLeft === true) raiseFloor(host, floorMs ?? 0);
     }
-    for (const metric of state.deltaMetrics) store.deltaMetrics.set(metric, true);
+    for (let at = 0; at < state.left.length; at += 2) {
+      const key = state.left[at] ?? 0;
+      store.left.set(key, Math.max(state.left[at + 1] ?? 0, store.left.get(key) ?? 0));
+    }
+    for (const metric of state.otlpCounters) store.otlpCounters.set(metric, true);
     if (state.leftThroughMs > 0) store.floor = state.leftThroughMs;
   };
 }

@@ -6,6 +6,7 @@
 // Each replica decides by itself when series end and leave memory. That changes where a query finds samples, but not which it finds.
 import { BoundedMap } from '../../../../core/base/bounded-map.ts';
 import { cached } from '../../../../core/base/cached.ts';
+import { hash32 } from '../../../../core/base/hash.ts';
 import { COUNT_PART, partOf, withoutPart } from '../../../../core/data/histograms/parts.ts';
 import { unpack } from '../../../../core/data/model/series-codec.ts';
 import type { HostRows, SampleRecord, Schema, SeriesDefinition } from '../../../../core/data/model/frame.ts';
@@ -15,7 +16,7 @@ import { identityOf } from '../../../../core/data/prometheus/selector.ts';
 import { SENDER_LABEL } from '../../../../core/data/protocols/otlp-sender.ts';
 import { definitionHash } from '../../../../core/data/series/definition-map.ts';
 import { definitionHeapMax } from '../../../../core/data/series/definition-pool.ts';
-import { deltaMetricOf } from '../../../../core/data/series/delta-metrics.ts';
+import { deltaMetricOf } from '../../../../core/data/series/otlp-counters.ts';
 import { STALE, timeAt } from '../../../../core/data/series/sample-record.ts';
 import { type Indexed, SeriesIndex } from '../../../../core/data/series/series-index.ts';
 import type { TimesAndValues } from '../../../../core/data/series/sorted-samples.ts';
@@ -72,10 +73,10 @@ export class SeriesHost {
 export class SeriesStore implements RecordStore {
   readonly index = new SeriesIndex<StoredSeries>();
   floor: Millis | null = null;
-  readonly deltaMetrics = new BoundedMap<number, true>(limits.deltas.metricsMax);
+  readonly otlpCounters = new BoundedMap<number, true>(limits.deltas.metricsMax);
+  /** See `leftAt`. */
+  readonly left = new BoundedMap<number, Millis>(leftMax);
   readonly #hosts = new Map<HostId, SeriesHost>();
-  /** See `leftAt`. It is in no snapshot. */
-  readonly #left = new BoundedMap<string, Millis>(leftMax);
   readonly #memory: SeriesMemory;
   /** This store's share of the memory's `otherBytes`. */
   #bytes = 0;
@@ -118,7 +119,14 @@ export class SeriesStore implements RecordStore {
 
   /** The time of the last sample of a series that has left memory. It is known only for totals of deltas, and for series with `SENDER_LABEL`. */
   leftAt(id: HostId, definition: SeriesDefinition): Millis | undefined {
-    return this.#left.size === 0 ? undefined : this.#left.get(leftKey(id, definition));
+    return this.left.size === 0 ? undefined : this.left.get(leftKey(id, definition));
+  }
+
+  /** The key that a series gets in `left`; null if it need not be remembered. */
+  leftKeyOf({ host, indexed: { definition }, newest }: StoredSeries): number | null {
+    if (!Number.isFinite(newest) || (partOf(definition) ?? COUNT_PART) !== COUNT_PART) return null;
+    const isTotal = this.otlpCounters.size > 0 && this.otlpCounters.has(deltaMetricOf(definition));
+    return isTotal || SENDER_LABEL in definition.labels ? leftKey(host.id, definition) : null;
   }
 
   /** The parts that the native histograms of a series have, by their names. */
@@ -295,7 +303,8 @@ export class SeriesStore implements RecordStore {
         const isGone = series.highest <= (host.floor ?? Number.NEGATIVE_INFINITY);
         if (isShort || isGone || (age > endedKeptMs && series.highest < inFilesBeforeMs)) {
           dropped.push(series);
-          this.#noteLeft(series);
+          const key = this.leftKeyOf(series);
+          if (key !== null) this.left.set(key, series.newest);
         }
       }
     }
@@ -382,12 +391,6 @@ export class SeriesStore implements RecordStore {
     series.host.activeSeries--;
   }
 
-  #noteLeft({ host, indexed: { definition }, newest }: StoredSeries): void {
-    if ((partOf(definition) ?? COUNT_PART) !== COUNT_PART) return;
-    const isTotal = this.deltaMetrics.size > 0 && this.deltaMetrics.has(deltaMetricOf(definition));
-    if (isTotal || SENDER_LABEL in definition.labels) this.#left.set(leftKey(host.id, definition), newest);
-  }
-
   #drop(dropped: readonly StoredSeries[]): void {
     const definitions = new Set<Indexed<StoredSeries>>();
     for (const series of dropped) {
@@ -408,7 +411,9 @@ export class SeriesStore implements RecordStore {
   }
 }
 
-const leftKey = (host: HostId, definition: SeriesDefinition): string => `${host} ${definitionHash(definition)}`;
+/** It has 53 bits, which a number keeps exactly. Snapshots depend on it. */
+const leftKey = (host: HostId, definition: SeriesDefinition): number =>
+  (hash32(host) >>> 9) * 2 ** 30 + definitionHash(definition);
 
 /** Keeps `parts` of the host up to date, if it has them. */
 function notePart(series: StoredSeries, isStored: boolean): void {

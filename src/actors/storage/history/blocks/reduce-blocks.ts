@@ -142,8 +142,8 @@ class Reduction {
     const ofHost = this.#next.get(host);
     const next = ofHost?.get(seriesKey(filed));
     ofHost?.delete(seriesKey(filed));
-    const { labels, deltaMetrics } = this.#hosts.get(host) ?? {};
-    return { host, hostLabels: labels, deltaMetrics, definition: next?.definition ?? filed, next };
+    const { labels, otlpCounters } = this.#hosts.get(host) ?? {};
+    return { host, hostLabels: labels, otlpCounters, definition: next?.definition ?? filed, next };
   }
 
   /** The end of a host counts in whole minutes, so that rollups can answer. */

@@ -5,6 +5,7 @@ import { HistogramSum } from '../../histograms/histogram-sum.ts';
 import { isCustom } from '../../histograms/layout.ts';
 import type { NativeHistogram } from '../../histograms/native-histogram.ts';
 import { fromAnchor, growthFunctions, growthIn, rangeIn, smoothedValue, withLosses } from '../windows/edges.ts';
+import { exactFrom } from '../windows/otlp-windows.ts';
 import { extrapolate, isChange, RANGE_FUNCTIONS, type Window } from '../windows/range-functions.ts';
 import { resultOfSum } from './aggregates.ts';
 import { GAUGE, type HistogramLine, NUMBER, RESET } from './histogram-line.ts';
@@ -39,9 +40,12 @@ function changeOf(line: HistogramLine, first: number, last: number, isCounter: b
 
 const extrapolated = (isCounter: boolean, isRate: boolean): NativeFunction =>
   unmixed((line, window) => {
-    const { times, from, to } = window;
+    const { times, to, startMs, endMs } = window;
+    const exact = isCounter ? exactFrom(window) : null;
+    const from = exact === null || line.histograms[exact] === undefined ? window.from : exact;
     if (to - from < 2) return undefined;
     const change = changeOf(line, from, to - 1, isCounter);
+    if (exact !== null) return asGauge(line.scale(change, 1, isRate ? (endMs - startMs) / 1000 : 1));
     // With the growth of the count as the unit, the result is the factor for all buckets.
     const first = change.count > 0 ? line.at(from).count / change.count : -1;
     const stretch = {

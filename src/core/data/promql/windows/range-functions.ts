@@ -1,13 +1,16 @@
 // Functions over a window of samples, such as `rate(x[5m])`. A window excludes its left edge, as in Prometheus 3.
 import type { Millis } from '../../../base/ids.ts';
 import type { Stretch } from '../../compute/growth.ts';
-import { isCountStart } from '../../series/sample-record.ts';
 import { ACCUMULATORS, quantileOf } from '../accumulators.ts';
+import type { Samples } from '../samples.ts';
+import { exactFrom } from './otlp-windows.ts';
 
 /** The samples `from` to `to` (exclusive) of a series. */
 export interface Window {
   readonly times: Float64Array;
   readonly values: Float64Array;
+  readonly ends?: Samples['ends'] | undefined;
+  readonly otlp?: Samples['otlp'];
   from: number;
   to: number;
   startMs: Millis;
@@ -27,10 +30,7 @@ export type WindowFunction = (window: Window, parameter: number, second: number)
 const seconds = (ms: Millis): number => ms / 1000;
 const at = (numbers: Float64Array, index: number): number => numbers[index] as number;
 
-/**
- * Extends the growth from the first to the last sample to each edge of the window if a sample is close to it, or else by half an interval.
- * A count of OTLP that began within the window is not extended: a script that has added 25 would get 37.5.
- */
+/** Extends the growth from the first to the last sample to each edge of the window if a sample is close to it, or else by half an interval. */
 export function extrapolate(
   { count, firstMs, first, lastMs, growth }: Stretch,
   { startMs, endMs }: Pick<Window, 'startMs' | 'endMs'>,
@@ -38,7 +38,6 @@ export function extrapolate(
   isRate: boolean,
 ): number | undefined {
   if (count < 2) return undefined;
-  if (isCounter && isCountStart(first)) return isRate ? growth / ((endMs - startMs) / 1000) : growth;
   const span = (lastMs - firstMs) / 1000;
   const between = span / (count - 1);
   let before = (firstMs - startMs) / 1000;
@@ -55,6 +54,8 @@ export function extrapolate(
 export const stretch = { count: 0.5, firstMs: 0.5, first: 0.5, lastMs: 0.5, growth: 0.5 };
 
 function extrapolated(window: Window, isCounter: boolean, isRate: boolean): number | undefined {
+  const exact = isCounter && window.otlp !== undefined ? exactFrom(window) : null;
+  if (exact !== null) return reported({ ...window, from: exact }, isRate);
   const { times, values, from, to } = window;
   const first = values[from] as number;
   const growth = (values[to - 1] as number) - first;
@@ -64,6 +65,14 @@ function extrapolated(window: Window, isCounter: boolean, isRate: boolean): numb
   stretch.lastMs = times[to - 1] as number;
   stretch.growth = isCounter && window.drops?.length !== 0 ? withResets(window, growth) : growth;
   return extrapolate(stretch, window, isCounter, isRate);
+}
+
+/** The growth of a counter from the first sample to the last one. */
+function reported(window: Window, isRate: boolean): number | undefined {
+  const { values, from, to, startMs, endMs } = window;
+  if (to - from < 2) return undefined;
+  const growth = withResets(window, at(values, to - 1) - at(values, from));
+  return isRate ? growth / seconds(endMs - startMs) : growth;
 }
 
 /** Adds what a counter has lost by its resets between samples of the window. */
