@@ -15,6 +15,8 @@ interface Name {
   readonly hash: string | undefined;
   lastMs: Millis;
   isShared: boolean;
+  /** The time of the first resource's last samples without further labels. */
+  plainMs?: Millis;
 }
 
 /** A label of the data point stays. The hash tells the resources apart anyway. */
@@ -45,6 +47,9 @@ export class ResourceNames {
     }
     name.lastMs = Math.max(name.lastMs, timeMs);
     name.isShared ||= sender.hasRival || name.hash !== hash;
+    if (!name.isShared) name.plainMs = name.lastMs;
+    // The deltas of an export come here before its `target_info`, and a join needs both with the same labels.
+    if (name.hash === hash && timeMs === name.plainMs && !sender.hasRival) return null;
     return name.isShared && hash !== undefined ? sender.labels : null;
   }
 }
